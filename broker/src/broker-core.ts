@@ -76,7 +76,7 @@ export class BrokerCore {
   readonly #founding: Founding
   readonly #foreignBrokers: ForeignBrokers
   /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
-  #isReplaced = false
+  #isQuorumReplaced = false
   readonly #removal: OwnRemoval
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
@@ -299,8 +299,8 @@ export class BrokerCore {
       leaderStart,
       finishedEnd,
     )
-    const takesRecords = (id: number): boolean => this.#resources.room.acceptsRecords(id)
-    const balancer = new LeaderBalancer(this.#context, takesRecords, () => this.#leaderships.partitions())
+    const acceptsRecords = (id: number): boolean => this.#resources.room.acceptsRecords(id)
+    const balancer = new LeaderBalancer(this.#context, acceptsRecords, () => this.#leaderships.partitions())
     this.#balancer = balancer
     this.#resources.startReclaimingSpace({
       retain: () => retention.start(),
@@ -374,8 +374,8 @@ export class BrokerCore {
     const isStarting = this.#options.identity().registeredAt === null
     const controllerIds = this.image.controllers.map(({ brokerId }) => brokerId)
     const error = this.#foreignBrokers.replacedQuorum(controllerIds, isStarting ? 'starting' : 'running')
-    if (error === null || this.#isReplaced) return
-    this.#isReplaced = true
+    if (error === null || this.#isQuorumReplaced) return
+    this.#isQuorumReplaced = true
     if (isStarting) this.#quorumMember.cancelJoin(error)
     else this.#options.onFatal(error)
   }

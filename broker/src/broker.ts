@@ -121,7 +121,7 @@ export class Broker {
       dependencies.logger ?? createLogger({ level: settings['log.level'], brokerId: settings['broker.id'] })
     const teardown = new Teardown(logger)
     const certificates: CertificateFiles[] = []
-    dynamicSettings.onChange(followLogLevel(logger, settings['log.level']))
+    dynamicSettings.onChange(logLevelUpdater(logger, settings['log.level']))
     const revoked = new RevokedCertificates(
       started.settings[REVOKED_CERTIFICATES],
       () => settings[REVOKED_CERTIFICATES],
@@ -225,7 +225,7 @@ function waitForRemoval(signal: AbortSignal): Promise<StratalogError> {
 }
 
 /** Sets the log level only when the setting changes, because an injected logger may have its own level. */
-function followLogLevel(logger: Logger, level: Settings['log.level']): (settings: Settings) => void {
+function logLevelUpdater(logger: Logger, level: Settings['log.level']): (settings: Settings) => void {
   let last = level
   return ({ 'log.level': next }) => {
     if (next !== last) logger.level = next
@@ -245,8 +245,8 @@ async function startParts(
   const directory = await openDirectory(config, embedding)
   teardown.add('data directory', () => directory.close())
   const runs = await newIncarnation(directory.store, randomBytes)
-  const openPort = openPortNotice(settings)
-  logStart(logger, directory, runs, openPort)
+  const openPortWarning = openPortNotice(settings)
+  logStart(logger, directory, runs, openPortWarning)
 
   const onInvariantBroken = (error: InvariantError) =>
     dependencies.failStop ? dependencies.failStop(error) : failStop(logger, error)
@@ -270,7 +270,7 @@ async function startParts(
     clientAddress: parseAdvertised(settings.advertised) ?? address,
     process: () => {
       const clientNotices = [
-        ...(openPort === null ? [] : [openPort]),
+        ...(openPortWarning === null ? [] : [openPortWarning]),
         ...unmigratedClientNotices(settings, port.identified),
       ]
       const notices = [...clientNotices, ...peerTlsNotices(settings)]
@@ -302,9 +302,14 @@ async function startParts(
   return started(addresses, clusterId, server, core)
 }
 
-function logStart(logger: Logger, directory: BrokerStorage, runs: readonly string[], openPort: string | null): void {
+function logStart(
+  logger: Logger,
+  directory: BrokerStorage,
+  runs: readonly string[],
+  openPortWarning: string | null,
+): void {
   warnIfThreadPoolIsSmall(logger)
-  if (openPort !== null) logger.warn(openPort)
+  if (openPortWarning !== null) logger.warn(openPortWarning)
   const { path: dataDir, properties } = directory
   const { directoryId } = properties
   logger.info({ version: VERSION, pid: process.pid, dataDir, directoryId, run: runs.at(-1) }, 'starting')

@@ -84,7 +84,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     checkAssignOptions(what)
     checkOptions('the call of assign', call, CALL_OPTIONS)
     const { signal } = call
-    return await this.#opening(signal, async () => {
+    return await this.#openExclusively(signal, async () => {
       const partitions = await retrying(this.client.options.requestTimeoutMs, signal, () => {
         this.#checkOpen()
         return this.#plan(what, signal)
@@ -109,7 +109,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     checkOptions('the call of subscribe', call, CALL_OPTIONS)
     const { signal } = call
     const subscribe = resolveSubscribeOptions(what, this.#options.rack)
-    return await this.#opening(signal, async () => {
+    return await this.#openExclusively(signal, async () => {
       const setup = this.#replaceSubscription(signal)
       const options = { ...setup.options, rack: subscribe.rack }
       const subscription = new GroupSubscription({ ...setup, options, subscribe })
@@ -172,7 +172,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return { client: this.client, options: this.#options, signal, onClosed }
   }
 
-  async #opening<T>(signal: AbortSignal | undefined, open: () => Promise<T>): Promise<T> {
+  async #openExclusively<T>(signal: AbortSignal | undefined, open: () => Promise<T>): Promise<T> {
     throwIfAborted(signal)
     this.#checkOpen()
     const { subscription } = this

@@ -83,7 +83,7 @@ function firstDelivery<K, V>(
   if (offset < tracker.endOffset) tracker.rewind({ offset, leaderEpoch: -1 })
   // If the item spans several offsets, its `nextOffset` may lie past control batches that a later leader wrote. Use the
   // later epoch then, so that the committed position is not mistaken for log truncation.
-  const isPlain = nextOffset === offset + 1
-  const leaderEpoch = isPlain ? item.leaderEpoch : Math.max(item.leaderEpoch, state.lastEpoch)
+  const spansOneOffset = nextOffset === offset + 1
+  const leaderEpoch = spansOneOffset ? item.leaderEpoch : Math.max(item.leaderEpoch, state.lastEpoch)
   return tracker.deliver(offset, nextOffset, leaderEpoch, sinceMs)
 }

@@ -79,7 +79,7 @@ interface OpenedAhead<K, V> {
 }
 
 export class Delivery<K, V> {
-  readonly #core: SubscriptionState
+  readonly #subscriptionState: SubscriptionState
   readonly #options: DeliveryOptions<K, V>
   readonly #onSkipped: (error: StratalogError) => void
   readonly #cursors = new Map<PartitionState, PartitionCursor<K, V>>()
@@ -92,7 +92,7 @@ export class Delivery<K, V> {
   #ahead: OpenedAhead<K, V> | null = null
 
   constructor(core: SubscriptionState, options: DeliveryOptions<K, V>, onSkipped: (error: StratalogError) => void) {
-    this.#core = core
+    this.#subscriptionState = core
     this.#options = options
     this.#onSkipped = onSkipped
   }
@@ -138,7 +138,7 @@ export class Delivery<K, V> {
       const opened = this.#open(cursor)
       if (opened !== null) return opened
     }
-    return this.#core.ended ? 'end' : 'wait'
+    return this.#subscriptionState.ended ? 'end' : 'wait'
   }
 
   acquireFrom(cursor: PartitionCursor<K, V>): Acquired<K, V> {
@@ -158,7 +158,7 @@ export class Delivery<K, V> {
       cursor.open = null
     } else if (open?.exhausted === true) {
       cursor.open = null
-      this.#core.finish(state, open.taken)
+      this.#subscriptionState.finish(state, open.taken)
     }
     if (cursor.available) this.onReady(state)
   }
@@ -177,7 +177,7 @@ export class Delivery<K, V> {
   damaged(cursor: PartitionCursor<K, V>, error: StratalogError): StratalogError {
     cursor.open = null
     cursor.held = false
-    this.#core.failHere(cursor.state, error)
+    this.#subscriptionState.failHere(cursor.state, error)
     return error
   }
 
@@ -248,7 +248,7 @@ export class Delivery<K, V> {
 
   #take(cursor: PartitionCursor<K, V>): TakenBatch | null {
     try {
-      return this.#core.take(cursor.state)
+      return this.#subscriptionState.take(cursor.state)
     } catch (error) {
       if (this.#fetchAgain(cursor, error)) return null
       throw this.damaged(cursor, corruptRecord(cursor.state, cursor.state.position, error))
@@ -260,7 +260,7 @@ export class Delivery<K, V> {
    * may have sent it without checking its CRC.
    */
   #fetchAgain(cursor: PartitionCursor<K, V>, error: unknown): boolean {
-    if (!(error instanceof CorruptMessageError) || !this.#core.fetchAgain(cursor.state)) return false
+    if (!(error instanceof CorruptMessageError) || !this.#subscriptionState.fetchAgain(cursor.state)) return false
     cursor.open = null
     cursor.held = false
     return true
@@ -282,7 +282,7 @@ export class Delivery<K, V> {
     this.#ahead = null
     const cursor = this.#ready[0] ?? current
     if (cursor !== current && !cursor.available) return
-    const next = cursor === current || cursor.open === null ? this.#core.peek(cursor.state) : null
+    const next = cursor === current || cursor.open === null ? this.#subscriptionState.peek(cursor.state) : null
     if (next === null || next.header.control || !opensInPool(next.header)) return
     const { bytes, bytePosition, header } = next
     try {

@@ -47,7 +47,7 @@ export class FetchStream {
   #batchBytes = 0
   #hasRequestedUpgrade: boolean
   /** The data connection; null until the broker offers one, and after it is lost. */
-  #data: DataConnection | null = null
+  #dataConnection: DataConnection | null = null
   #isUpgraded = false
 
   /** Errors: CLIENT_CLOSED, thrown. */
@@ -63,7 +63,7 @@ export class FetchStream {
     this.#stream = client.openStream(FetchService.fetchStream, broker, 'fetch', {
       onMessage: (response) => this.#onResponse(response),
       onEnd: (error) => {
-        this.#data?.close()
+        this.#dataConnection?.close()
         handlers.onEnd(error)
       },
       ...(handlers.onDrain === undefined ? {} : { onDrain: handlers.onDrain }),
@@ -72,7 +72,7 @@ export class FetchStream {
 
   /** Bytes received so far. Includes partial messages, so that progress is visible on a slow link. */
   get receivedBytes(): number {
-    return this.#stream.receivedBytes + (this.#data?.receivedBytes ?? 0)
+    return this.#stream.receivedBytes + (this.#dataConnection?.receivedBytes ?? 0)
   }
 
   get ended(): boolean {
@@ -83,16 +83,22 @@ export class FetchStream {
   write(request: FetchRequest, bytes: number): boolean {
     const { starts, credits, stops } = request
     for (const { handle } of starts ?? []) this.#pendingStarts.add(handle ?? 0)
-    if (!this.#isUpgraded || this.#data === null || this.#pendingStarts.size > 0 || !credits || stops?.length) {
+    if (
+      !this.#isUpgraded ||
+      this.#dataConnection === null ||
+      this.#pendingStarts.size > 0 ||
+      !credits ||
+      stops?.length
+    ) {
       return this.#stream.write(this.#mayRequestUpgrade ? this.#withUpgradeRequest(request) : request, bytes)
     }
-    this.#data.grant(credits)
+    this.#dataConnection.grant(credits)
     return true
   }
 
   /** See BrokerStream. */
   close(options: { readonly discardConnection?: boolean } = {}): void {
-    this.#data?.close()
+    this.#dataConnection?.close()
     this.#stream.close(options)
   }
 
@@ -120,13 +126,13 @@ export class FetchStream {
   }
 
   #open(ticket: Uint8Array): void {
-    this.#data = this.#client.openData(this.#broker, ticket, {
+    this.#dataConnection = this.#client.openData(this.#broker, ticket, {
       onResponse: ({ data }) => {
         this.#suspectBrokers.delete(this.#name)
         this.#onData(data ?? [])
       },
       onEnd: (error) => {
-        this.#data = null
+        this.#dataConnection = null
         // After closing this connection cleanly, the broker ends the stream itself.
         if (this.#isUpgraded && error !== null) this.#fail(error)
       },
@@ -137,8 +143,8 @@ export class FetchStream {
   #upgrade(): void {
     this.#isUpgraded = true
     this.#suspectBrokers.add(this.#name)
-    if (this.#data === null) this.#fail(new StratalogError('NETWORK_EXCEPTION'))
-    else this.#data.begin()
+    if (this.#dataConnection === null) this.#fail(new StratalogError('NETWORK_EXCEPTION'))
+    else this.#dataConnection.begin()
   }
 
   #fail(error: StratalogError): void {

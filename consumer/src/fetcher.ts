@@ -49,7 +49,7 @@ interface Failure {
 export class Fetcher {
   readonly #options: FetcherOptions
   readonly #sessions = new Map<number, FetchSession>()
-  readonly #byName = new Map<string, FetchSession>()
+  readonly #sessionsByAddress = new Map<string, FetchSession>()
   /** Partitions that have failed since they were last read. All others are attached without a backoff. */
   readonly #failures = new Map<PartitionState, Failure>()
   readonly #closing = new AbortController()
@@ -108,7 +108,7 @@ export class Fetcher {
     if (this.#retryTimer !== null) clearTimeout(this.#retryTimer)
     for (const session of this.#sessions.values()) session.close()
     this.#sessions.clear()
-    this.#byName.clear()
+    this.#sessionsByAddress.clear()
   }
 
   onSeek(partition: PartitionState): void {
@@ -189,11 +189,11 @@ export class Fetcher {
     const { client, core } = this.#options
     const { address, placement } = this.#replicas.route(partition, leader, client.metadata.brokers)
     const name = formatAddress(address)
-    let session = this.#byName.get(name)
+    let session = this.#sessionsByAddress.get(name)
     if (session === undefined) {
       session = new FetchSession(client, this.#nextSessionId++, address, this.#sessionHandlers)
       this.#sessions.set(session.id, session)
-      this.#byName.set(name, session)
+      this.#sessionsByAddress.set(name, session)
     }
     core.attach(partition, session.id, placement)
   }
@@ -221,7 +221,7 @@ export class Fetcher {
     let messageBytes = 0
     for (const { recordBatches } of data) messageBytes += recordBatches?.length ?? 0
     for (const entry of data) {
-      const received = core.receive(entry, ownBytes(entry.recordBatches ?? null, messageBytes))
+      const received = core.receive(entry, copyIfSmallPart(entry.recordBatches ?? null, messageBytes))
       if (received === null) continue
       const { partition, error, redirect } = received
       if (error === null) {
@@ -249,7 +249,7 @@ export class Fetcher {
         return
       }
     }
-    if (error.retriable) this.#prepare([partition])
+    if (error.retriable) this.#preconnectReplicas([partition])
     // Only the leader's errors are final.
     if (this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
     else if (error.code === 'OFFSET_OUT_OF_RANGE') this.#onOutOfRange(partition, error)
@@ -308,7 +308,7 @@ export class Fetcher {
       onClientClosed(error)
       return
     }
-    this.#prepare(lost)
+    this.#preconnectReplicas(lost)
     for (const partition of lost) {
       if (error === null || this.#replicas.isOnFollower(partition)) this.#retryLater(partition, error)
       else this.#retryOrFail(partition, error)
@@ -318,7 +318,7 @@ export class Fetcher {
   }
 
   /** On the first failure, connects in advance to the brokers that may lead next. */
-  #prepare(partitions: readonly PartitionState[]): void {
+  #preconnectReplicas(partitions: readonly PartitionState[]): void {
     const { client } = this.#options
     const replicas = new Set<number>()
     for (const state of partitions) {
@@ -333,7 +333,7 @@ export class Fetcher {
 
   #drop(session: FetchSession): PartitionState[] {
     this.#sessions.delete(session.id)
-    if (this.#byName.get(session.name) === session) this.#byName.delete(session.name)
+    if (this.#sessionsByAddress.get(session.name) === session) this.#sessionsByAddress.delete(session.name)
     this.#silentBrokers.forget(session)
     return this.#options.core.detachSession(session.id)
   }
@@ -380,7 +380,7 @@ export class Fetcher {
  * Returns a partition's batches as a Buffer. If they are less than half of their message, they are copied, so that an
  * unread partition retains at most twice its buffered bytes.
  */
-function ownBytes(batches: Uint8Array | null, messageBytes: number): Buffer | null {
+function copyIfSmallPart(batches: Uint8Array | null, messageBytes: number): Buffer | null {
   if (batches === null || batches.length === 0) return null
   // Batches from a data connection already have their own buffer, and are not copied.
   if (batches.length * 2 < Math.min(messageBytes, batches.buffer.byteLength)) return Buffer.from(batches)

@@ -2,7 +2,7 @@
  * Base class of the record and batch iterators: waiting, ending and aborting.
  *
  * Reading buffered records uses only microtasks, which would starve sockets and timers until the buffers are empty.
- * After TURN_MS without waiting, an iterator therefore yields to the event loop. Overlapping calls of `next()` resolve
+ * After YIELD_INTERVAL_MS without waiting, an iterator therefore yields to the event loop. Overlapping calls of `next()` resolve
  * in order.
  *
  * `next()` marks earlier items as processed. By default in a group, `return()` does not, because JavaScript calls it
@@ -18,7 +18,7 @@ import type { Acquired, Delivery, PartitionCursor } from './delivery.ts'
 import type { PartitionState } from './partition-state.ts'
 
 /** How long an iteration may block the event loop, in ms. */
-const TURN_MS = 10
+const YIELD_INTERVAL_MS = 10
 /** Calls of `next()` between two clock readings. */
 const CALLS_PER_CLOCK_CHECK = 256
 
@@ -79,8 +79,8 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     checkOptions('an iteration', options, ITERATION_OPTIONS)
     this.#source = source
     this.#abortSignal = options.signal
-    const usual = source.observer?.isDoneWhenLeft === true ? 'done' : 'again'
-    this.#isDoneWhenLeft = checkedChoice('onLeave', options.onLeave, ['again', 'done'], usual) === 'done'
+    const defaultOnLeave = source.observer?.isDoneWhenLeft === true ? 'done' : 'again'
+    this.#isDoneWhenLeft = checkedChoice('onLeave', options.onLeave, ['again', 'done'], defaultOnLeave) === 'done'
     this.#stopListening = onAbort(options.signal, () => {
       this.#aborted = true
       source.signal.notify()
@@ -147,7 +147,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   }
 
   async #pull(): Promise<IteratorResult<T, undefined>> {
-    if (performance.now() - this.#turnStartedMs >= TURN_MS) {
+    if (performance.now() - this.#turnStartedMs >= YIELD_INTERVAL_MS) {
       await new Promise<void>((resolve) => setImmediate(resolve))
       this.#turnStartedMs = performance.now()
     }
@@ -219,6 +219,6 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   }
 
   #isClockCheckDue(): boolean {
-    return ++this.#calls % CALLS_PER_CLOCK_CHECK === 0 && performance.now() - this.#turnStartedMs >= TURN_MS
+    return ++this.#calls % CALLS_PER_CLOCK_CHECK === 0 && performance.now() - this.#turnStartedMs >= YIELD_INTERVAL_MS
   }
 }

@@ -32,7 +32,7 @@ export class SilentBrokers {
   readonly #watchdog: Watchdog<FetchSession | PartitionState>
   readonly #progress = new StreamProgress<FetchSession, FetchSession | PartitionState>()
   /** Sessions whose partitions' leaders are being looked up. */
-  readonly #checked = new Set<FetchSession>()
+  readonly #lookupsInFlight = new Set<FetchSession>()
   #timers: readonly NodeJS.Timeout[] = []
 
   constructor(options: SilentBrokersOptions) {
@@ -99,9 +99,9 @@ export class SilentBrokers {
 
   #checkSilentSessions(): void {
     for (const session of this.#options.sessions.values()) {
-      if (!this.#isSilent(session) || this.#checked.has(session)) continue
-      this.#checked.add(session)
-      void this.#checkLeaders(session).finally(() => this.#checked.delete(session))
+      if (!this.#isSilent(session) || this.#lookupsInFlight.has(session)) continue
+      this.#lookupsInFlight.add(session)
+      void this.#checkLeaders(session).finally(() => this.#lookupsInFlight.delete(session))
     }
   }
 

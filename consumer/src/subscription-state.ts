@@ -99,7 +99,7 @@ export class SubscriptionState {
     const partition = new PartitionState(start)
     if (partition.fetchedAll) partition.phase = 'complete'
     this.#partitions.push(partition)
-    this.#count(partition)
+    this.#updateSharingCount(partition)
     return partition
   }
 
@@ -225,7 +225,7 @@ export class SubscriptionState {
       if (data.endReached !== true) this.#stop(partition)
       this.#release(partition, 'complete')
     }
-    this.#settle(partition)
+    this.#advanceAndNotify(partition)
     return { partition, error: null }
   }
 
@@ -245,7 +245,7 @@ export class SubscriptionState {
       const bytePosition = slice.cursor
       slice.cursor += header.sizeBytes
       partition.bufferedBytes -= header.sizeBytes
-      this.#count(partition)
+      this.#updateSharingCount(partition)
       const isLast = slice.cursor === bytes.length
       if (isLast) partition.queue.shift()
       const { servingEpoch } = slice
@@ -253,7 +253,7 @@ export class SubscriptionState {
       this.#replenish(partition)
       if (header.control || header.recordCount === 0 || header.lastOffset < partition.position) {
         this.#moveTo(partition, Math.max(partition.position, nextOffset))
-        this.#settle(partition)
+        this.#advanceAndNotify(partition)
         continue
       }
       const { position: fromOffset, endOffset, generation } = partition
@@ -267,7 +267,7 @@ export class SubscriptionState {
     if (partition.taken !== batch) return
     partition.taken = null
     this.#moveTo(partition, batch.nextOffset)
-    this.#settle(partition)
+    this.#advanceAndNotify(partition)
   }
 
   /** Stops granting credit and delivering until `resume`. Buffered data is kept. */
@@ -297,7 +297,7 @@ export class SubscriptionState {
     partition.fetchPosition = offset
     partition.symbolicOffset = isSymbolic ? offset : null
     partition.phase = partition.fetchedAll ? 'complete' : 'detached'
-    this.#count(partition)
+    this.#updateSharingCount(partition)
     if (partition.phase === 'complete') this.#hooks.onReady(partition)
   }
 
@@ -312,7 +312,7 @@ export class SubscriptionState {
     partition.fetchPosition = offset
     partition.lastEpoch = -1
     if (partition.fetchedAll) this.#release(partition, 'complete')
-    this.#settle(partition)
+    this.#advanceAndNotify(partition)
   }
 
   /** Fails the partition. The error is thrown after the buffered records, and again by each iteration until a seek. */
@@ -396,14 +396,14 @@ export class SubscriptionState {
     partition.sessionId = null
     partition.outstandingBytes = 0
     partition.phase = phase
-    this.#count(partition)
+    this.#updateSharingCount(partition)
   }
 
   /**
    * Updates the number of partitions that share `prefetchBytesMax`. Must be called after every phase change, and
    * whenever bufferedBytes changes from or to 0.
    */
-  #count(partition: PartitionState): void {
+  #updateSharingCount(partition: PartitionState): void {
     const { phase, bufferedBytes } = partition
     const isSharing = bufferedBytes > 0 || !IDLE_PHASES.has(phase)
     if (isSharing === partition.isSharing) return
@@ -433,7 +433,7 @@ export class SubscriptionState {
   }
 
   /** Skips empty slices at the head of the queue. Calls `onReady` if the partition is deliverable or has ended. */
-  #settle(partition: PartitionState): void {
+  #advanceAndNotify(partition: PartitionState): void {
     if (partition.taken !== null) return
     for (let head = partition.queue[0]; head !== undefined && head.bytes === null; head = partition.queue[0]) {
       this.#moveTo(partition, head.nextOffset)

@@ -131,7 +131,11 @@ interface ReadAhead {
 }
 
 /** Creates the stream for `readable`. If it is destroyed, its buffered records are redelivered to the next loop. */
-function recordStream<K, V>(core: SubscriptionState, source: PullSource<K, V>, options: IterationOptions): Readable {
+function recordStream<K, V>(
+  subscriptionState: SubscriptionState,
+  source: PullSource<K, V>,
+  options: IterationOptions,
+): Readable {
   const { observer } = source
   /** The records in the stream's buffer and the one before them, which the application is processing. */
   const ahead: ReadAhead[] = []
@@ -152,7 +156,7 @@ function recordStream<K, V>(core: SubscriptionState, source: PullSource<K, V>, o
   )
   const returnLast = (count: number): void => {
     for (const { state, generation, item } of count === 0 ? [] : ahead.splice(-count)) {
-      core.returnItem(state, generation, item.offset, { item, dismiss: () => {} })
+      subscriptionState.returnItem(state, generation, item.offset, { item, dismiss: () => {} })
     }
   }
   const fill = async (): Promise<void> => {

@@ -15,7 +15,7 @@ export interface UnreadNoticeOptions {
   readonly maxProcessingTimeMs: number
 }
 
-interface State {
+interface PartitionIdleState {
   position: number
   unreadMs: number
   idleMs: number
@@ -73,7 +73,7 @@ export class UnreadNotice {
 export class UnreadWatch {
   readonly #idleMs: number
   readonly #busyMs: number
-  readonly #states = new Map<string, State>()
+  readonly #states = new Map<string, PartitionIdleState>()
 
   /**
    * @param idleMs the time after which a partition counts as unread.

@@ -41,7 +41,10 @@ function packagedNode() {
     const manifest = createRequire(import.meta.url).resolve(`node-${platform}-${process.arch}/package.json`)
     return join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
   } catch {
-    stop(`Node ${process.versions.node} is too old`, 'use Node 22.18 or later, or run `npm install node@24` in this project')
+    stop(
+      `Node ${process.versions.node} is too old`,
+      'use Node 22.18 or later, or run `npm install node@24` in this project',
+    )
     return null
   }
 }

@@ -31,7 +31,7 @@ const SLOWEST_COUNT = 10
 /**
  * The number of unit test files that share a process and its loaded modules. Chosen so that each core gets two batches.
  */
-const BATCH_COUNT = 70
+const FILES_PER_BATCH = 70
 /** Directories and files whose tests simulate or start whole clusters. */
 const LONG =
   /\/(test|sim|mutants|scenarios|load|security-rollout)\/|run-workload|broker-lines|stratalog-system|idle-memory|checks\/packages\/installation|[/-](property|crash|burst)\b/
@@ -71,7 +71,7 @@ async function runTests(checks: typeof CHECKS, files: readonly SourceFile[]): Pr
 
 /** Distributes files round-robin, because adjacent files take similar times. */
 function batchesOf(files: readonly SourceFile[]): SourceFile[][] {
-  const count = Math.ceil(files.length / BATCH_COUNT)
+  const count = Math.ceil(files.length / FILES_PER_BATCH)
   return Array.from({ length: count }, (_, index) => files.filter((_, i) => i % count === index))
 }
 

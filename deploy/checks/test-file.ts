@@ -87,7 +87,7 @@ export async function collect(options: Parameters<typeof run>[0]): Promise<TestF
       if (error !== undefined) failures.push(`FAILED with an uncaught error: ${error}`)
     } else if (event.type === 'test:pass' && (event.data.skip || event.data.todo)) {
       const reason = event.data.skip || event.data.todo
-      const objection = objectionTo(reason)
+      const objection = skipViolation(reason)
       if (objection === null) skips.push(`skipped ${event.data.name}: ${reason}`)
       else failures.push(`FAILED ${event.data.name}: ${objection}`)
     } else if (event.type === 'test:stdout' || event.type === 'test:stderr') {
@@ -102,7 +102,7 @@ export async function collect(options: Parameters<typeof run>[0]): Promise<TestF
 }
 
 /** Why a skip counts as a failure; null if it is allowed. */
-function objectionTo(reason: string | boolean | undefined): string | null {
+function skipViolation(reason: string | boolean | undefined): string | null {
   if (typeof reason !== 'string') return 'skipped without a reason'
   return IS_STRICT && isMissingTool(reason) ? `${reason} (TEST_STRICT=1)` : null
 }

@@ -46,14 +46,14 @@ async function buildIfOutdated() {
   for (const each of packages) copyAssets(each)
   for (const path of filesBelow(out)) if (/\.(js|d\.ts)$/.test(path)) linkImports(path)
   runNode([join(CONSOLE, 'build.mjs'), join(out, CONSOLE, 'dist')])
-  await joinCommand()
+  await bundleCommand()
   const { buildCommonJs } = await import('./commonjs.mjs')
   await buildCommonJs(root)
   writeFileSync(stamp, state)
 }
 
 /** Bundles the CLI, which halves its startup time. The individual modules stay for library users. */
-async function joinCommand() {
+async function bundleCommand() {
   // Imported lazily, because its dependencies may only just have been installed.
   const { bundle } = await import('./bundle.mjs')
   const entry = join(out, 'deploy', 'src', 'main.js')

@@ -83,7 +83,7 @@ export class BufferMemory {
       const stop = onAbort(signal, () => {
         this.#waiters = this.#waiters.filter((other) => other !== waiter)
         reject(new StratalogError('CANCELLED', undefined, { cause: signal?.reason }))
-        this.#grant()
+        this.#grantWaiters()
       })
     })
   }
@@ -91,7 +91,7 @@ export class BufferMemory {
   release(bytes: number): void {
     this.#usedBytes -= bytes
     invariant(this.#usedBytes >= 0, 'more was released than reserved')
-    this.#grant()
+    this.#grantWaiters()
   }
 
   /**
@@ -107,7 +107,7 @@ export class BufferMemory {
 
   releaseHeld(bytes: number): void {
     this.#setHeld(this.#heldBytes - bytes)
-    this.#grant()
+    this.#grantWaiters()
   }
 
   /** Converts held bytes to used bytes when their records are sent. They are then released like any others. */
@@ -133,7 +133,7 @@ export class BufferMemory {
     return usedBytes <= this.capacityBytes && (usedBytes <= this.#boundBytes || this.#usedBytes === 0)
   }
 
-  #grant(): void {
+  #grantWaiters(): void {
     let granted = 0
     for (const waiter of this.#waiters) {
       if (!this.#hasSpace(waiter.bytes)) break

@@ -8,7 +8,7 @@ import type { ProducerBatch } from './producer-batch.ts'
 /**
  * The fraction of the delivery timeout that a record may spend queued behind others. The rest is reserved for retries.
  */
-const WAIT_FRACTION = 0.25
+const QUEUE_TIME_FRACTION = 0.25
 const WAIT_MS_MAX = 3_000
 /** Bytes that may be buffered before the rate is known. They take half a minute to send at 0.3 Mbit/s. */
 const INITIAL_BYTES = 1024 * 1024
@@ -20,7 +20,7 @@ export class DrainRate {
   readonly #waitMs: number
 
   constructor(deliveryTimeoutMs: number) {
-    this.#waitMs = Math.min(WAIT_MS_MAX, deliveryTimeoutMs * WAIT_FRACTION)
+    this.#waitMs = Math.min(WAIT_MS_MAX, deliveryTimeoutMs * QUEUE_TIME_FRACTION)
   }
 
   get bufferedBytesMax(): number {

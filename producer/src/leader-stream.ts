@@ -65,9 +65,9 @@ const SILENCE_MS = 400
  * Maximum time for which a batch keeps filling while the broker has several messages pending. Small batches would only
  * add to the broker's load.
  */
-const GROWTH_MS = 50
-/** Replaces GROWTH_MS while the broker's backlog is so large that another batch would wait much longer anyway. */
-const BUSY_GROWTH_MS = 10_000
+const FILL_DELAY_MS = 50
+/** Replaces FILL_DELAY_MS while the broker's backlog is so large that another batch would wait much longer anyway. */
+const BUSY_FILL_DELAY_MS = 10_000
 const BUSY_BYTES = 4 * 1024 * 1024
 const BUSY_BATCH_COUNT = 100
 /** Per-batch overhead in a request: topic name, topic id and lengths. */
@@ -162,8 +162,8 @@ export class LeaderStream {
     const isBusy = this.#inFlightBytes >= BUSY_BYTES || this.#inFlight.size >= BUSY_BATCH_COUNT
     // Do not use the long delay if the broker is silent. A partition's new leader is looked up only after one of its
     // batches has been sent.
-    if (isBusy && nowMs < this.silentAtMs) return BUSY_GROWTH_MS
-    return isBusy || this.#window.isBusy ? GROWTH_MS : 0
+    if (isBusy && nowMs < this.silentAtMs) return BUSY_FILL_DELAY_MS
+    return isBusy || this.#window.isBusy ? FILL_DELAY_MS : 0
   }
 
   /** Lowest number among the unconfirmed `enqueue` records; Infinity if there is none. */
@@ -262,7 +262,7 @@ export class LeaderStream {
     const [oldest] = this.#inFlight.values()
     if (oldest === undefined || nowMs - Math.max(oldest.batch.sentAtMs, this.#throttledUntilMs) < limitMs) return
     this.#stream?.close({ discardConnection: true })
-    this.#lost(this.#networkError(`did not respond within ${limitMs} ms`))
+    this.#onStreamFailed(this.#networkError(`did not respond within ${limitMs} ms`))
   }
 
   /**
@@ -275,7 +275,7 @@ export class LeaderStream {
     if (stream === null || this.#options.acks !== 'none') return Promise.resolve()
     this.#confirmation ??= new Promise((resolve) => {
       this.#resolveConfirmation = resolve
-      this.#limitConfirmation(stream, 1)
+      this.#startConfirmationTimer(stream, 1)
       stream.end()
     })
     return this.#confirmation
@@ -291,18 +291,18 @@ export class LeaderStream {
   }
 
   /** Fails the stream if the broker does not end it in time. Time spent throttled by the broker does not count. */
-  #limitConfirmation(stream: ProduceStream, timeoutCount: number): void {
+  #startConfirmationTimer(stream: ProduceStream, timeoutCount: number): void {
     const limitMs = this.#options.requestTimeoutMs + RESPONSE_GRACE_MS
     const startMs = this.#environment.now()
     const { receivedBytes } = stream
     this.#cancelConfirmTimer?.()
     this.#cancelConfirmTimer = this.#environment.after(limitMs, () => {
-      if (this.#throttledUntilMs > startMs) this.#limitConfirmation(stream, timeoutCount)
+      if (this.#throttledUntilMs > startMs) this.#startConfirmationTimer(stream, timeoutCount)
       else if (stream.receivedBytes !== receivedBytes && timeoutCount < CONFIRM_TIMEOUTS_MAX) {
-        this.#limitConfirmation(stream, timeoutCount + 1)
+        this.#startConfirmationTimer(stream, timeoutCount + 1)
       } else {
         stream.close({ discardConnection: true })
-        this.#lost(this.#networkError(`did not respond within ${timeoutCount * limitMs} ms`))
+        this.#onStreamFailed(this.#networkError(`did not respond within ${timeoutCount * limitMs} ms`))
       }
     })
   }
@@ -355,7 +355,7 @@ export class LeaderStream {
         if (error === null && this.#confirmation !== null && this.#inFlight.size === 0) {
           this.#reset()
           this.#events.onWritable()
-        } else this.#lost(error ?? this.#networkError('ended the stream'))
+        } else this.#onStreamFailed(error ?? this.#networkError('ended the stream'))
       },
     })
     return stream
@@ -403,7 +403,7 @@ export class LeaderStream {
     this.#inFlight.delete(correlationId)
   }
 
-  #lost(error: StratalogError): void {
+  #onStreamFailed(error: StratalogError): void {
     invariant(this.#batches.length === 0, 'a message is written in the turn in which it is begun')
     this.#failureCount++
     this.#retryAtMs =

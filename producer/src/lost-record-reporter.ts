@@ -11,7 +11,7 @@ const INTERVAL_MS = 30_000
 export class LostRecordReporter {
   readonly #client: Client
   /** Losses not reported yet, by topic and error code. An entry is removed after an interval without losses. */
-  readonly #kinds = new Map<string, { count: number; last: DeliveryFailure }>()
+  readonly #pendingLosses = new Map<string, { count: number; last: DeliveryFailure }>()
   #timer: NodeJS.Timeout | null = null
   /** Pending until Node has printed the warnings, which it does in a later event loop turn. */
   #printing: Promise<void> | null = null
@@ -34,8 +34,8 @@ export class LostRecordReporter {
   reportPending(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
-    for (const [name, kind] of this.#kinds) {
-      if (kind.count === 0) this.#kinds.delete(name)
+    for (const [name, kind] of this.#pendingLosses) {
+      if (kind.count === 0) this.#pendingLosses.delete(name)
       else this.#report(kind.last, kind.count)
       kind.count = 0
     }
@@ -44,8 +44,8 @@ export class LostRecordReporter {
   #count(loss: DeliveryFailure, count: number): void {
     this.#timer ??= setTimeout(() => this.reportPending(), INTERVAL_MS).unref()
     const name = `${loss.topic} ${loss.error.code}`
-    const known = this.#kinds.get(name)
-    this.#kinds.set(name, { count: known === undefined ? 0 : known.count + count, last: loss })
+    const known = this.#pendingLosses.get(name)
+    this.#pendingLosses.set(name, { count: known === undefined ? 0 : known.count + count, last: loss })
     if (known === undefined) this.#report(loss, count)
   }
 

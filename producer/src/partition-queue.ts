@@ -55,7 +55,7 @@ const BATCH_BACKOFF: BackoffOptions = { initialMs: 20, maxMs: 1_000 }
 /** Backoff after errors that a leader election resolves. */
 const LEADER_BACKOFF: BackoffOptions = { initialMs: 20, maxMs: 250 }
 /** After a pause of this length the broker may have forgotten the producer. */
-const PAUSE_MS = 60_000
+const PRODUCER_IDLE_MS = 60_000
 const DUPLICATE_ACK: BatchAck = {
   baseOffset: -1,
   leaderEpoch: 0,
@@ -166,7 +166,7 @@ export class PartitionQueue {
     if (head === undefined || head.encoding) return null
     const inFlightCount = this.#inFlight.length
     if (this.#options.idempotent && !this.#sequencer.stamp(head, identity, inFlightCount, this.#ready)) return null
-    if (inFlightCount === 0 && nowMs - this.#lastAckMs > PAUSE_MS) this.#sequencer.isEstablished = false
+    if (inFlightCount === 0 && nowMs - this.#lastAckMs > PRODUCER_IDLE_MS) this.#sequencer.isEstablished = false
     this.#ready.shift()
     this.#inFlight.push(head)
     head.attemptCount++

@@ -179,7 +179,8 @@ export class ProducerBatch {
       const part = this.#part(index / partCount, 1 / partCount, pool)
       for (let record = start; record < end; record++) part.builder!.append(records.next()!)
       part.#takeRuns(this.#runs, start, end)
-      part.reservedBytes = share(this.reservedBytes, end, recordCount) - share(this.reservedBytes, start, recordCount)
+      part.reservedBytes =
+        proportionOf(this.reservedBytes, end, recordCount) - proportionOf(this.reservedBytes, start, recordCount)
       if (this.identity !== null) part.baseSequence = addSequence(this.baseSequence, start)
       parts.push(part)
     }
@@ -257,6 +258,6 @@ export class ProducerBatch {
 }
 
 /** Returns the proportional share of `total` for the first `count` of `of` records; exactly `total` for all records. */
-function share(total: number, count: number, of: number): number {
+function proportionOf(total: number, count: number, of: number): number {
   return Math.floor((total * count) / of)
 }

@@ -64,7 +64,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #resolveAck: ResolveAck = () => {}
   #rejectAck: RejectAck = () => {}
   /** A reusable promise executor, which saves allocating a closure per record. */
-  readonly #capture = (resolve: ResolveAck, reject: RejectAck): void => {
+  readonly #captureResolvers = (resolve: ResolveAck, reject: RejectAck): void => {
     this.#resolveAck = resolve
     this.#rejectAck = reject
   }
@@ -151,7 +151,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    */
   async sendBatch(records: readonly ProducerRecord<K, V>[], options: SendOptions = NO_OPTIONS): Promise<RecordAck[]> {
     const signal = signalOf('sendBatch', options)
-    this.#check(signal)
+    this.#checkOpen(signal)
     const traced = isSendTraced() ? new TracedBulkSend<K, V>(records.length) : null
     const bulk = traced ?? new BulkSend(records.length)
     const done = withAbort(bulk.promise, signal)
@@ -184,7 +184,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    * Errors, thrown: RECORD_TOO_LARGE, SERIALIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, CLIENT_CLOSED.
    */
   enqueue(record: ProducerRecord<K, V>): boolean {
-    this.#check(undefined)
+    this.#checkOpen(undefined)
     if (isSendTraced()) return this.#enqueueTraced(new TracedRecord(record))
     return this.#enqueue(record, null)
   }
@@ -245,7 +245,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    */
   async ready(options: SendOptions = NO_OPTIONS): Promise<void> {
     const signal = signalOf('ready', options)
-    this.#check(signal)
+    this.#checkOpen(signal)
     const { capacityBytes, boundBytes } = this.#memory
     const spaceBytes = Math.max(this.#rejectedBytes, Math.ceil(Math.min(capacityBytes, boundBytes) / 10))
     if (!this.#memory.tryReserve(spaceBytes)) {
@@ -266,7 +266,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    * TransactionOutcomeError.
    */
   async transaction<T>(work: (tx: Transaction<K, V>) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {
-    this.#check(undefined)
+    this.#checkOpen(undefined)
     this.#transactions ??= openTransactions(this.client, {
       environment: this.#environment,
       config: this.config,
@@ -331,7 +331,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
   }
 
-  #check(signal: AbortSignal | undefined): void {
+  #checkOpen(signal: AbortSignal | undefined): void {
     if (this.#closing !== null) throw new StratalogError('CLIENT_CLOSED', 'the producer is closed')
     if (signal !== undefined) throwIfAborted(signal)
   }
@@ -339,7 +339,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #send(record: ProducerRecord<K, V>, options: SendOptions): Promise<RecordAck> {
     try {
       const signal = signalOf('send', options)
-      this.#check(signal)
+      this.#checkOpen(signal)
       const prepared = this.#preparer.prepare(record, this.#environment.now())
       if (!this.#memory.tryReserve(prepared.recordBytes)) return this.#sendLater(record.topic, { ...prepared }, signal)
       const promise = this.#sendNow(record.topic, prepared)
@@ -353,7 +353,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const topic = this.#admit(topicName, prepared)
     if (topic.partitionCount > 0) {
       const batch = this.#append(topic, prepared)
-      const promise = new Promise<RecordAck>(this.#capture)
+      const promise = new Promise<RecordAck>(this.#captureResolvers)
       batch.awaitedBy(prepared.timestamp, this.#resolveAck, this.#rejectAck)
       return promise
     }

@@ -58,9 +58,10 @@ export class RecordPreparer<K, V> {
     if (value === undefined || typeof topic !== 'string') throw missingField(record)
     let field: RecordField = 'key'
     try {
-      scratch.key = key === null || key === undefined ? null : checked(this.#keySerializer.serialize(key, topic))
+      scratch.key =
+        key === null || key === undefined ? null : checkedSerializerResult(this.#keySerializer.serialize(key, topic))
       field = 'value'
-      scratch.value = value === null ? null : checked(this.#valueSerializer.serialize(value, topic))
+      scratch.value = value === null ? null : checkedSerializerResult(this.#valueSerializer.serialize(value, topic))
       field = 'headers'
       scratch.headers = headerList(record.headers)
       scratch.keyLength = fieldLength(scratch.key)
@@ -132,7 +133,7 @@ function serializationError(topic: string, field: RecordField, cause: unknown): 
 }
 
 /** Validates a serializer's result, because JavaScript callers have no compile-time type check. */
-function checked(bytes: RecordBytes): RecordBytes {
+function checkedSerializerResult(bytes: RecordBytes): RecordBytes {
   if (bytes === null || typeof bytes === 'string' || bytes instanceof Uint8Array) return bytes
   throw new TypeError(`the serialiser returned ${typeof bytes}; a string, a Uint8Array or null is needed`)
 }

@@ -97,7 +97,7 @@ function traceOf<K, V>(record: ProducerRecord<K, V>): SendTrace {
 }
 
 function copyOf<K, V>(record: ProducerRecord<K, V>): ProducerRecord<K, V> {
-  const headers = ownHeaders(record.headers)
+  const headers = copyHeaders(record.headers)
   const prototype = Object.getPrototypeOf(record)
   if (prototype === Object.prototype || prototype === null) return { ...record, headers }
   // Fields of a class may be getters, which a spread leaves out.
@@ -105,7 +105,7 @@ function copyOf<K, V>(record: ProducerRecord<K, V>): ProducerRecord<K, V> {
   return { topic, key, value, partition, timestamp, headers }
 }
 
-function ownHeaders(headers: RecordHeaders | undefined): RecordHeaders | undefined {
+function copyHeaders(headers: RecordHeaders | undefined): RecordHeaders | undefined {
   if (headers === undefined) return {}
   if (Array.isArray(headers)) return [...headers]
   return typeof headers === 'object' && headers !== null ? { ...headers } : headers

@@ -58,7 +58,7 @@ export class Sender {
   /** Streams to leaders, by `host:port`. */
   readonly #streams = new Map<string, LeaderStream>()
   /** The same streams by address object, to avoid formatting the address. */
-  readonly #streamsTo = new WeakMap<BrokerAddress, LeaderStream>()
+  readonly #streamsByAddress = new WeakMap<BrokerAddress, LeaderStream>()
   readonly #lookups: LeaderLookups
   #scheduled = false
   /** The queues are not scanned again before this time, in ms since 1970. */
@@ -195,7 +195,7 @@ export class Sender {
   }
 
   #streamTo(broker: BrokerAddress): LeaderStream {
-    const known = this.#streamsTo.get(broker)
+    const known = this.#streamsByAddress.get(broker)
     if (known !== undefined) return known
     const name = formatAddress(broker)
     let stream = this.#streams.get(name)
@@ -210,7 +210,7 @@ export class Sender {
       })
       this.#streams.set(name, stream)
     }
-    this.#streamsTo.set(broker, stream)
+    this.#streamsByAddress.set(broker, stream)
     return stream
   }
 
@@ -220,7 +220,7 @@ export class Sender {
     this.#lookups.succeeded(queue)
     this.#options.drainRate.acknowledged(batch, nowMs)
     queue.onAck(batch, ack, nowMs)
-    this.#continue(queue)
+    this.#onBatchReturned(queue)
   }
 
   #onError(broker: BrokerAddress, { queue, batch }: InFlightBatch, error: StratalogError): void {
@@ -234,7 +234,7 @@ export class Sender {
     this.#noteLeader(queue, broker, error)
     // The topic's size limit has changed. The lookup fetches the new one for later batches.
     if (error.code === 'MESSAGE_TOO_LARGE') this.#lookups.request(queue)
-    this.#continue(queue)
+    this.#onBatchReturned(queue)
   }
 
   /** Handles a rejection with `acks: 'none'`. The batch is lost, but later ones can still be delivered. */
@@ -247,14 +247,14 @@ export class Sender {
 
   #noteLeader(queue: PartitionQueue, broker: BrokerAddress, error: StratalogError): void {
     const isNewLeader = this.#options.environment.applyLeader(error)
-    if (needsLeaderLookup(error) && !isNewLeader) this.#suspect(queue, broker)
+    if (needsLeaderLookup(error) && !isNewLeader) this.#markLeaderSuspect(queue, broker)
   }
 
   /**
    * Marks the partition's cached leader as suspect after `broker` has failed to serve it. Does nothing if the partition
    * already has a different leader.
    */
-  #suspect(queue: PartitionQueue, broker: BrokerAddress): void {
+  #markLeaderSuspect(queue: PartitionQueue, broker: BrokerAddress): void {
     const leader = this.#options.environment.leaderOf(queue.topic, queue.partition)
     if (leader.kind === 'leader' && formatAddress(leader.broker) !== formatAddress(broker)) return
     if (!queue.leaderSuspect && !this.#lookups.has(queue))
@@ -278,7 +278,7 @@ export class Sender {
     const fields = { broker: formatAddress(broker), batchCount: lost.length, err: error }
     const level = error.code === 'SESSION_ENDED' ? 'debug' : 'warn'
     this.#options.logger[level](fields, 'the produce stream ended; its batches will be sent again')
-    for (const { queue } of lost) this.#suspect(queue, broker)
+    for (const { queue } of lost) this.#markLeaderSuspect(queue, broker)
     this.#onLost(lost, error)
   }
 
@@ -292,7 +292,7 @@ export class Sender {
     }
     for (const [queue, batches] of byQueue) {
       queue.onConnectionLost(batches, error, this.#options.environment.now())
-      this.#continue(queue)
+      this.#onBatchReturned(queue)
     }
     this.wake()
   }
@@ -346,7 +346,7 @@ export class Sender {
    * Wakes the sender when a batch is no longer in flight. The freed capacity may go to this queue or to any other queue
    * that is waiting for the same broker.
    */
-  #continue(queue: PartitionQueue): void {
+  #onBatchReturned(queue: PartitionQueue): void {
     const { active } = this.#options.accumulator
     if (queue.hasUnsent) active.add(queue)
     if (active.size > 0) this.wake()

@@ -20,11 +20,11 @@ import type { ProduceHandlers, ProduceStream } from './sender-environment.ts'
 type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
 
 /**
- * A data connection is requested once this many bytes are written within BULK_MS. A slower link stays on the gRPC
+ * A data connection is requested once this many bytes are written within BULK_WINDOW_MS. A slower link stays on the gRPC
  * stream, where flow control makes progress visible.
  */
 const BULK_BYTES = 4 * 1024 * 1024
-const BULK_MS = 1000
+const BULK_WINDOW_MS = 1000
 const SWITCH_MESSAGE_BYTES = 8
 /** The TCP keep-alive delay, because middleboxes may silently drop an idle connection. */
 const KEEP_ALIVE_MS = 30_000
@@ -82,7 +82,7 @@ export class UpgradableStream implements ProduceStream {
 
   #isBulk(bytes: number): boolean {
     const nowMs = performance.now()
-    if (nowMs - this.#recentSinceMs > BULK_MS) {
+    if (nowMs - this.#recentSinceMs > BULK_WINDOW_MS) {
       this.#recentSinceMs = nowMs
       this.#recentBytes = 0
     }

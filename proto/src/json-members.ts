@@ -27,8 +27,8 @@ export function jsonMembers(text: string): JsonMember[] {
     const name = text.slice(at + 1, nameEnd - 1)
     const start = skipSpace(text, text.indexOf(':', nameEnd) + 1)
     const end = valueEnd(text, start)
-    const isPlain = !name.includes('\\')
-    members.push({ name: isPlain ? name : String(JSON.parse(`"${name}"`)), text: text.slice(start, end) })
+    const hasNoEscapes = !name.includes('\\')
+    members.push({ name: hasNoEscapes ? name : String(JSON.parse(`"${name}"`)), text: text.slice(start, end) })
     at = skipSpace(text, end)
     if (text.charCodeAt(at) === COMMA) at = skipSpace(text, at + 1)
   }

@@ -31,7 +31,7 @@ export const UNKNOWN_LINE_BYTES: number = 256 * 1024
 /** Lowest bound on the bytes in flight. */
 const BOUND_BYTES_MIN = 32 * 1024
 /** Message size as a fraction of the bound. With several messages in flight, the link stays busy between responses. */
-const MESSAGE_SHARE = 0.25
+const MESSAGE_FRACTION = 0.25
 /**
  * The length of a measurement period. The estimate is the best rate of the current and the previous period, so that a
  * pause of the peer does not make the link look slow.
@@ -49,14 +49,14 @@ export class LineRate {
   #deliveredMs = 0
   /** The best rate of this period, and of the previous one, in bytes per ms. */
   #rate = 0
-  #lastRate = 0
+  #previousPeriodRate = 0
   #periodStartMs = 0
   #minDelayMs = DELAY_MS_MAX
   #isMeasured = false
 
   /** Bytes per ms; `null` before the first response. */
   get bytesPerMs(): number | null {
-    const rate = Math.max(this.#rate, this.#lastRate)
+    const rate = Math.max(this.#rate, this.#previousPeriodRate)
     return rate === 0 ? null : rate
   }
 
@@ -71,13 +71,13 @@ export class LineRate {
 
   /** Bytes that may be in flight. A single message may be larger. */
   get boundBytes(): number {
-    const leastBytes = this.#isMeasured ? BOUND_BYTES_MIN : UNKNOWN_LINE_BYTES
-    return Math.max(leastBytes, (this.bytesPerMs ?? 0) * (this.#minDelayMs + QUEUE_MS))
+    const minBytes = this.#isMeasured ? BOUND_BYTES_MIN : UNKNOWN_LINE_BYTES
+    return Math.max(minBytes, (this.bytesPerMs ?? 0) * (this.#minDelayMs + QUEUE_MS))
   }
 
   /** Size up to which messages should grow. */
   get messageBytes(): number {
-    const bytes = this.boundBytes * MESSAGE_SHARE
+    const bytes = this.boundBytes * MESSAGE_FRACTION
     return this.#isMeasured ? bytes : Math.max(bytes, UNKNOWN_LINE_BYTES)
   }
 
@@ -113,7 +113,7 @@ export class LineRate {
     const showsLimit = message.isFull || delayMs > this.#minDelayMs + QUEUE_MS
     if (showsLimit) this.#isMeasured = true
     if (showsLimit && nowMs - this.#periodStartMs >= PERIOD_MS) {
-      this.#lastRate = this.#rate
+      this.#previousPeriodRate = this.#rate
       this.#rate = 0
       this.#periodStartMs = nowMs
     }

@@ -70,7 +70,7 @@ export function unknownOption(
   names: readonly string[],
   advice: Advice = {},
 ): StratalogError {
-  const nearest = nearestName(name, names) ?? names.find((known) => beginsLike(known, name)) ?? null
+  const nearest = nearestName(name, names) ?? names.find((known) => isPrefixMatch(known, name)) ?? null
   const known = `it takes ${names.join(', ')}`
   const instead = Object.hasOwn(advice, name) ? advice[name] : nearest === null ? known : `did you mean ${nearest}?`
   return new StratalogError('INVALID_CONFIG', `${functionName} has no option ${shortText(name, 100)}: ${instead}`, {
@@ -80,7 +80,7 @@ export function unknownOption(
 }
 
 /** Whether one name is a prefix of the other, as with `groupId` and `group`. */
-function beginsLike(known: string, name: string): boolean {
+function isPrefixMatch(known: string, name: string): boolean {
   const [a, b] = [known.toLowerCase(), name.toLowerCase()]
   return Math.min(a.length, b.length) > 3 && (a.startsWith(b) || b.startsWith(a))
 }

@@ -24,8 +24,8 @@ export function runCommand(): Command {
   return new Command('run')
     .description('run workloads, by name or set: smoke, core, all; `list` shows them')
     .argument('[names...]', 'workloads and sets', ['smoke'])
-    .option('--rounds <n>', "number of rounds; default: the workload's", positive)
-    .option('--scale <share>', "fraction of the workload's data and time", share, 1)
+    .option('--rounds <n>', "number of rounds; default: the workload's", parsePositiveInteger)
+    .option('--scale <share>', "fraction of the workload's data and time", parseScale, 1)
     .option('--only <names>', 'run only these systems, comma-separated', (text: string) => text.split(','), [])
     .option('--set <name=value>', "a setting of Stratalog's brokers; repeatable", setting, {})
     .option(
@@ -58,7 +58,7 @@ async function runOne(workload: Workload, targets: readonly Target[], flags: Run
   console.log(`${renderRun(run, targets)}\nAll figures: ${path}\n`)
 }
 
-function positive(text: string): number {
+function parsePositiveInteger(text: string): number {
   const value = Number(text)
   if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('expected a positive integer')
   return value
@@ -70,7 +70,7 @@ function setting(text: string, previous: Settings): Settings {
   return { ...previous, [text.slice(0, at)]: text.slice(at + 1) }
 }
 
-function share(text: string): number {
+function parseScale(text: string): number {
   const value = Number(text)
   if (!(value > 0)) throw new InvalidArgumentError('expected a positive number')
   return value

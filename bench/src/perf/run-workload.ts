@@ -1,6 +1,6 @@
 /** Runs a workload: finds its contenders, runs its scenario, and records the settings of each. */
 import { rm } from 'node:fs/promises'
-import { profileDirectory, profiledAs } from './profiles/profile-flags.ts'
+import { profileDirectory, withProfileSubdirectory } from './profiles/profile-flags.ts'
 import { summarizeProfiles } from './profiles/profile-summary.ts'
 import { RunProgress } from './progress/run-progress.ts'
 import type { TurnRecord } from './results/turn-record.ts'
@@ -27,7 +27,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
   const infos = await installedContenders(workload, options.only)
   const contenders = [...infos.keys()]
   const rounds = options.rounds ?? workload.rounds
-  const nodeFlags = profiledAs(options.nodeFlags, workload.name)
+  const nodeFlags = withProfileSubdirectory(options.nodeFlags, workload.name)
   const profiles = profileDirectory(nodeFlags)
   if (profiles !== null) await rm(profiles, { recursive: true, force: true })
   const turns: TurnRecord[] = []
@@ -47,7 +47,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
     },
   })
   const profiled = [...infos.values()].map(async (info) => {
-    const directory = profileDirectory(profiledAs(nodeFlags, turnDirectory(info)))
+    const directory = profileDirectory(withProfileSubdirectory(nodeFlags, turnDirectory(info)))
     return directory === null ? info : { ...info, profiles: await summarizeProfiles(directory) }
   })
   return { workload, scale: options.scale, contenders: await Promise.all(profiled), turns, samples }

@@ -32,10 +32,10 @@ export function reportBroker(
   registry: ReplicaRegistry,
   replicaProblems: readonly PartitionProblem[],
   processInfo: ProcessInfo,
-  troubles: HostProblems,
+  hostProblems: HostProblems,
   lost: BrokerHealth['lost'],
 ): BrokerReport {
-  const { disk, room, rebuild, others } = troubles
+  const { disk, room, rebuild, others } = hostProblems
   const problems: string[] = []
   let problemCount = 0
   const add = (problem: string): void => {
@@ -108,7 +108,7 @@ export function statusWithoutLeader(
   wanted: PartitionImage,
   isUp: (brokerId: number) => boolean,
 ): PartitionStatus {
-  const replicas = replicasOf(wanted).map((replica) => missing(replica, isUp(replica.brokerId)))
+  const replicas = replicasOf(wanted).map((replica) => missingReplicaStatus(replica, isUp(replica.brokerId)))
   return {
     ...name,
     leaderId: null,
@@ -130,7 +130,7 @@ export function replicaStatuses(
   const known = new Set(states.map(({ nodeId }) => nodeId))
   const absent = wanted
     .filter((replica) => !known.has(nodeOfReplica(replica)))
-    .map((replica) => missing(replica, false))
+    .map((replica) => missingReplicaStatus(replica, false))
   const order = wanted.map(({ brokerId }) => brokerId)
   const rank = ({ brokerId }: ReplicaStatus): number => {
     const index = order.indexOf(brokerId)
@@ -184,7 +184,7 @@ function statusOf(
   }
 }
 
-function missing({ brokerId, generation }: ReplicaId, isLive: boolean): ReplicaStatus {
+function missingReplicaStatus({ brokerId, generation }: ReplicaId, isLive: boolean): ReplicaStatus {
   return { brokerId, generation, role: 'missing', logEndOffset: null, lagOffsets: null, isLive, isCaughtUp: false }
 }
 

@@ -41,8 +41,8 @@ interface DiskSpaceReport {
 
 export class ClusterDiskSpace implements ReplicaDiskSpace {
   readonly #options: ClusterDiskSpaceOptions
-  readonly #own: DiskSpaceMonitor
-  readonly #others = new Map<number, DiskSpaceReport>()
+  readonly #localMonitor: DiskSpaceMonitor
+  readonly #peerReports = new Map<number, DiskSpaceReport>()
   readonly #cancel: () => void
   #isAmple = true
   #lowSinceMs: number | null = null
@@ -50,7 +50,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   constructor(options: ClusterDiskSpaceOptions) {
     const { fileSystem, directory, reserveBytes, clock, logger, requests } = options
     this.#options = options
-    this.#own = new DiskSpaceMonitor({
+    this.#localMonitor = new DiskSpaceMonitor({
       query: async () => (await fileSystem.space?.(directory)) ?? null,
       clock,
       reserveBytes,
@@ -63,7 +63,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     })
     this.#cancel = clock.every(REPORT_INTERVAL_MS, () => {
       this.#dropExpired()
-      if (rejectsWrites(this.#own.level)) this.#report()
+      if (rejectsWrites(this.#localMonitor.level)) this.#report()
     })
   }
 
@@ -73,35 +73,35 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
 
   /** The last measurement of this broker's disk; null if it is unknown. */
   get space(): DiskSpace | null {
-    return this.#own.space
+    return this.#localMonitor.space
   }
 
   /** The space level of this broker's disk, and the time at which it fell below `ample`, in ms since 1970. */
   get level(): { readonly level: DiskSpaceLevel; readonly sinceMs: number | null } {
-    return { level: this.#own.level, sinceMs: this.#lowSinceMs }
+    return { level: this.#localMonitor.level, sinceMs: this.#lowSinceMs }
   }
 
   /** Free space that records cannot use; 0 until the disk was measured. */
   get reserveBytes(): number {
-    return this.#own.limits?.reserveBytes ?? 0
+    return this.#localMonitor.limits?.reserveBytes ?? 0
   }
 
   /** Measures the disk. Never rejects. */
   measure(): Promise<void> {
-    return this.#own.query()
+    return this.#localMonitor.query()
   }
 
   async stop(): Promise<void> {
     this.#cancel()
-    await this.#own.stop()
+    await this.#localMonitor.stop()
   }
 
   spend(bytes: number): void {
-    this.#own.spend(bytes)
+    this.#localMonitor.spend(bytes)
   }
 
   written(bytes: number): void {
-    this.#own.written(bytes)
+    this.#localMonitor.written(bytes)
   }
 
   acceptsRecords(brokerId: number): boolean {
@@ -114,17 +114,19 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
 
   /** Returns this broker's disk problems, one sentence each. */
   problems(): readonly string[] {
-    const { level } = this.#own
+    const { level } = this.#localMonitor
     return level === 'ample' ? [] : [`${this.#describeSpace()}: ${LEVEL_DESCRIPTIONS[level]}`]
   }
 
   #levelOf(brokerId: number): DiskSpaceLevel {
-    return brokerId === this.#options.brokerId ? this.#own.level : (this.#others.get(brokerId)?.level ?? 'ample')
+    return brokerId === this.#options.brokerId
+      ? this.#localMonitor.level
+      : (this.#peerReports.get(brokerId)?.level ?? 'ample')
   }
 
   #onLevel(level: DiskSpaceLevel, before: DiskSpaceLevel): void {
     const { logger, onChange } = this.#options
-    const { space, unclaimedBytes, limits } = this.#own
+    const { space, unclaimedBytes, limits } = this.#localMonitor
     const fields = { freeBytes: unclaimedBytes, totalBytes: space?.totalBytes, reserveBytes: limits?.reserveBytes }
     this.#lowSinceMs = level === 'ample' ? null : (this.#lowSinceMs ?? this.#options.clock.nowMs())
     const isWorse = DISK_SPACE_LEVELS.indexOf(level) > DISK_SPACE_LEVELS.indexOf(before)
@@ -141,7 +143,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     const { brokerId, peers, requests, brokerIds } = this.#options
     for (const id of brokerIds()) {
       if (id === brokerId || !peers.isUp(id)) continue
-      requests.send(id, DISK_SPACE_REPORT, { level: this.#own.level }).catch((error: unknown) => {
+      requests.send(id, DISK_SPACE_REPORT, { level: this.#localMonitor.level }).catch((error: unknown) => {
         // The peer is down, or its release does not support this request.
         if (!isStratalogError(error)) throw error
       })
@@ -149,20 +151,20 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   }
 
   #receive(brokerId: number, level: DiskSpaceLevel): void {
-    if (rejectsWrites(level)) this.#others.set(brokerId, { level, validUntilMs: this.#nowMs + REPORT_VALID_MS })
-    else this.#others.delete(brokerId)
+    if (rejectsWrites(level)) this.#peerReports.set(brokerId, { level, validUntilMs: this.#nowMs + REPORT_VALID_MS })
+    else this.#peerReports.delete(brokerId)
     this.#updateIsAmple()
   }
 
   #dropExpired(): void {
-    for (const [brokerId, report] of this.#others) {
-      if (report.validUntilMs <= this.#nowMs) this.#others.delete(brokerId)
+    for (const [brokerId, report] of this.#peerReports) {
+      if (report.validUntilMs <= this.#nowMs) this.#peerReports.delete(brokerId)
     }
     this.#updateIsAmple()
   }
 
   #updateIsAmple(): void {
-    this.#isAmple = this.#others.size === 0 && !rejectsWrites(this.#own.level)
+    this.#isAmple = this.#peerReports.size === 0 && !rejectsWrites(this.#localMonitor.level)
   }
 
   get #nowMs(): number {
@@ -170,7 +172,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   }
 
   #describeSpace(): string {
-    const { space, limits } = this.#own
+    const { space, limits } = this.#localMonitor
     if (space === null || limits === null) return 'its disk'
     const [free, total, reserve] = [space.freeBytes, space.totalBytes, limits.reserveBytes].map(mebibytes)
     return `its disk has ${free} of ${total} MiB free, ${reserve} MiB of them in reserve`

@@ -71,7 +71,7 @@ export class ClusterView implements PartitionLeaders {
   readonly #listeners = new Listeners()
   readonly #lost = new LostBrokers()
   /** Whether a call of {@link changed} is scheduled. */
-  #isChanging = false
+  #isNotificationScheduled = false
 
   constructor(context: BrokerContext, options: ClusterViewOptions) {
     this.#context = context
@@ -84,7 +84,7 @@ export class ClusterView implements PartitionLeaders {
     requests.serve(LED_PARTITIONS, ({ topics }) => {
       return reportLedPartitions(registry, image(), topics === null ? {} : { topics: new Set(topics) })
     })
-    requests.serve(QUORUM, () => this.#ownQuorum())
+    requests.serve(QUORUM, () => this.#localQuorumStatus())
     requests.serve(METADATA_END, () => ({ metadataOffset: image().metadataOffset }))
   }
 
@@ -143,10 +143,10 @@ export class ClusterView implements PartitionLeaders {
 
   /** Like {@link changed}, but coalesced per event loop turn, because a failure changes thousands of partitions. */
   leadersChanged(): void {
-    if (this.#isChanging) return
-    this.#isChanging = true
+    if (this.#isNotificationScheduled) return
+    this.#isNotificationScheduled = true
     queueMicrotask(() => {
-      this.#isChanging = false
+      this.#isNotificationScheduled = false
       this.changed()
     })
   }
@@ -272,7 +272,7 @@ export class ClusterView implements PartitionLeaders {
     return response
   }
 
-  #ownQuorum(): QuorumStatus {
+  #localQuorumStatus(): QuorumStatus {
     const { brokerId, image } = this.#context
     const partition = this.#options.metadata()
     const { leaderId, leaderEpoch } = partition.describe()

@@ -11,17 +11,20 @@ interface Sample {
 
 export const SAMPLE_INTERVAL_MS: number = 60_000
 const RECENT_MS = 60 * 60_000
-const KEPT_MS = 6 * RECENT_MS
+const SAMPLE_RETENTION_MS = 6 * RECENT_MS
 /** Minimum observation time. Over a shorter one, a single import would look like a trend. */
 const OBSERVED_MS_MIN = 10 * 60_000
 
 export class DiskForecast {
-  /** Samples of the last KEPT_MS, oldest first. */
+  /** Samples of the last SAMPLE_RETENTION_MS, oldest first. */
   #samples: Sample[] = []
 
   /** Adds a sample; call it once a minute. @param atMs monotonic time. */
   add(atMs: number, freeBytes: number): void {
-    this.#samples = [...this.#samples.filter((sample) => atMs - sample.atMs <= KEPT_MS), { atMs, freeBytes }]
+    this.#samples = [
+      ...this.#samples.filter((sample) => atMs - sample.atMs <= SAMPLE_RETENTION_MS),
+      { atMs, freeBytes },
+    ]
   }
 
   /**

@@ -54,7 +54,7 @@ export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
     (response) => response !== null && response.directoryId !== null && response.directoryId !== identity.directoryId,
   )
   if (previousRecord != null) {
-    checkControllersLeft(identity, previousRecord, responses)
+    checkMajorityHasData(identity, previousRecord, responses)
     return { kind: 'join' }
   }
   const brokerIds = [...controllers.keys()].sort((a, b) => a - b)
@@ -73,7 +73,7 @@ function isEmpty(controller: KnownBroker | null | undefined): boolean {
  * Fails if the controllers that still have their data are not a majority. Registration requires a majority, so the
  * controllers that lost their data would wait indefinitely.
  */
-function checkControllersLeft(
+function checkMajorityHasData(
   { brokerId, directoryId }: PeerIdentity,
   previousRecord: KnownBroker,
   responses: ReadonlyMap<number, KnownBroker | null>,

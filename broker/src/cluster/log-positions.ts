@@ -32,7 +32,7 @@ export class LogPositions {
   ) {
     this.#context = context
     this.#leaders = leaders
-    context.requests.serve(LOG_POSITIONS, (queries) => this.#find(queries))
+    context.requests.serve(LOG_POSITIONS, (queries) => this.#lookUpLocally(queries))
   }
 
   /** Returns the results in query order; null where no leader responds. */
@@ -59,7 +59,7 @@ export class LogPositions {
     return (await nullOnError(this.#context.requests.send(leaderId, LOG_POSITIONS, queries))) ?? []
   }
 
-  async #find(queries: readonly PositionQuery[]): Promise<(LogPosition | null)[]> {
+  async #lookUpLocally(queries: readonly PositionQuery[]): Promise<(LogPosition | null)[]> {
     const positions: (LogPosition | null)[] = []
     for (let first = 0; first < queries.length; first += CONCURRENT_READS_MAX) {
       const group = queries.slice(first, first + CONCURRENT_READS_MAX)

@@ -32,7 +32,7 @@ export class RebuildNotice {
   /** Call once the partitions are open, if the active controller found that this broker's data directory was lost. */
   begin(): void {
     const { logger, dataDirectory: dataDir } = this.#options
-    this.#startedCount = this.#missing().length
+    this.#startedCount = this.#replicasBeingRebuilt().length
     logger.warn(
       { dataDir, replicas: this.#startedCount },
       'the previous data directory of this broker is gone: its replicas are rebuilt from the other brokers. Is the right disk mounted?',
@@ -41,7 +41,7 @@ export class RebuildNotice {
 
   /** Call every few seconds. */
   update(): void {
-    if (this.#startedCount === null || this.#missing().length > 0) return
+    if (this.#startedCount === null || this.#replicasBeingRebuilt().length > 0) return
     this.#options.logger.info({ replicas: this.#startedCount }, 'the replicas of the lost data directory are rebuilt')
     this.#startedCount = null
   }
@@ -54,7 +54,7 @@ export class RebuildNotice {
   /** Returns the health problem as a sentence; null if nothing is being rebuilt. */
   problem(): string | null {
     if (this.#startedCount === null) return null
-    const left = this.#missing().length
+    const left = this.#replicasBeingRebuilt().length
     if (left === 0) return null
     const where = this.#options.dataDirectory === null ? '' : ` ${this.#options.dataDirectory}`
     return (
@@ -64,7 +64,7 @@ export class RebuildNotice {
   }
 
   /** Returns the replicas that are not voters yet. */
-  #missing(): Replica[] {
+  #replicasBeingRebuilt(): Replica[] {
     const { brokerId, partitions } = this.#options
     return [...partitions()].filter((partition) => {
       const { members, generation } = partition.describe()
@@ -80,7 +80,7 @@ export class LostDirectoryDetector {
    * The brokers of the previous image; null before the first image. Losses that the first image already contains were
    * logged earlier.
    */
-  #seen: ReadonlyMap<number, BrokerImage> | null = null
+  #previousBrokers: ReadonlyMap<number, BrokerImage> | null = null
 
   constructor(logger: EventLog) {
     this.#logger = logger
@@ -88,8 +88,8 @@ export class LostDirectoryDetector {
 
   /** Call after each metadata change. @param isLeader whether this broker leads the metadata log. */
   update({ brokers }: MetadataImage, isLeader: boolean): void {
-    const before = this.#seen
-    this.#seen = brokers
+    const before = this.#previousBrokers
+    this.#previousBrokers = brokers
     if (before === null || before === brokers || !isLeader) return
     for (const { brokerId, storageLost, run, directoryId } of brokers.values()) {
       const known = before.get(brokerId)

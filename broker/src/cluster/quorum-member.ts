@@ -88,16 +88,16 @@ export class QuorumMember {
 
   /** This getter and the next two throw LEADER_NOT_AVAILABLE while the broker starts. */
   get controller(): ControllerClient {
-    return available(this.#controller)
+    return requireStarted(this.#controller)
   }
 
   get metadataLog(): MetadataLog {
-    return available(this.#metadataLog)
+    return requireStarted(this.#metadataLog)
   }
 
   /** This broker's replica of the log. */
   get partition(): Partition {
-    return available(this.#replica).partition
+    return requireStarted(this.#replica).partition
   }
 
   /** The replica, or null before it is open. */
@@ -258,7 +258,7 @@ export class QuorumMember {
     }
     // A higher generation means that the leader of the metadata log found that this replica lost acknowledged data.
     const generation = this.image.brokers.get(brokerId)?.metadataGeneration ?? 0
-    if (generation > available(this.#replica).generation) this.#replaceReplica(generation).catch(onFatal)
+    if (generation > requireStarted(this.#replica).generation) this.#replaceReplica(generation).catch(onFatal)
   }
 
   /** Returns the disk error that blocks metadata changes on this broker, or null. */
@@ -283,7 +283,7 @@ export class QuorumMember {
   /** Replaces the replica by an empty one of a later generation, unless it already has that generation. */
   #replaceReplica(generation: number): Promise<void> {
     this.#replacing = this.#replacing.then(async () => {
-      const replica = available(this.#replica)
+      const replica = requireStarted(this.#replica)
       if (generation <= replica.generation) return
       this.metadataLog.useLog(new PartitionReplicatedLog(await replica.renew(generation)))
     })
@@ -295,7 +295,7 @@ export class QuorumMember {
  * Guards a component that is created later during startup. Errors: LEADER_NOT_AVAILABLE, so that the request is
  * retried.
  */
-function available<Part>(part: Part | null): Part {
+function requireStarted<Part>(part: Part | null): Part {
   if (part === null) throw new StratalogError('LEADER_NOT_AVAILABLE', 'this broker is starting')
   return part
 }

@@ -45,12 +45,12 @@ export class SpaceReclaimer {
     const { hasRoom, retain } = this.#options
     if (hasRoom()) return
     retain()
-    this.#running ??= this.#followLeaders().finally(() => {
+    this.#running ??= this.#trimToLeaderLogStarts().finally(() => {
       this.#running = null
     })
   }
 
-  async #followLeaders(): Promise<void> {
+  async #trimToLeaderLogStarts(): Promise<void> {
     const { statuses, replicaOf } = this.#options
     for (const { topic, partition, log } of await statuses()) {
       const replica = log === null ? null : replicaOf(topic, partition)

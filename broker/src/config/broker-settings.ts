@@ -23,7 +23,7 @@ export function describeBrokerSettings(
   stored: StoredSettings = new Map(),
 ): DescribedSetting[] {
   const table = allSettings()
-  const own = effective.map(({ name, value: given, source }): DescribedSetting => {
+  const nativeSettings = effective.map(({ name, value: given, source }): DescribedSetting => {
     const setting = table.get(name)!
     const { kind, doc, isChangeable, schema, default: fallback } = setting
     const changed = (id: number | 'all'): string | undefined => {
@@ -40,21 +40,21 @@ export function describeBrokerSettings(
     const origins = values.flatMap(([from, value]): SettingOrigin[] =>
       value === undefined ? [] : [{ name, value: String(value), source: from }],
     )
-    const inForce = origins[0]!
-    const isLimited = inForce.source.startsWith('dynamic') && !schema.try(inForce.value).ok
+    const effectiveOrigin = origins[0]!
+    const isClamped = effectiveOrigin.source.startsWith('dynamic') && !schema.try(effectiveOrigin.value).ok
     return {
       name,
-      value: isSecret ? null : inForce.value,
-      source: inForce.source,
+      value: isSecret ? null : effectiveOrigin.value,
+      source: effectiveOrigin.source,
       isReadOnly: !isChangeable,
       type: topicDefaultType(name)?.kafkaType ?? TYPES[kind],
-      documentation: withNote(doc, isLimited ? `in effect: ${storedValue(name, setting, inForce.value)}` : ''),
+      documentation: withNote(doc, isClamped ? `in effect: ${storedValue(name, setting, effectiveOrigin.value)}` : ''),
       origins: isSecret ? [] : origins,
     }
   })
   const deletable = fixedSetting(DELETE_TOPIC_ENABLE, 'true', 'default', 'boolean', 'Topics can always be deleted.')
   const inert = storedInertSettings(stored, settings['broker.id'])
-  return withKafkaNames([...own, ...inert, deletable])
+  return withKafkaNames([...nativeSettings, ...inert, deletable])
 }
 
 /** Adds a copy of each setting that has a different name in Kafka, and sorts by name. */

@@ -30,10 +30,10 @@ export class DynamicSettings implements SettingsFollower {
   readonly #config: BrokerConfig
   readonly #listeners: Array<(settings: Settings) => void> = []
   #stored: () => StoredSettings = () => NOTHING_STORED
-  #seen = NOTHING_STORED
-  #changed: ReadonlyMap<string, unknown> = new Map()
+  #lastStored = NOTHING_STORED
+  #overrides: ReadonlyMap<string, unknown> = new Map()
   /** The values that listeners were last notified of. */
-  #notified = this.#changed
+  #notified = this.#overrides
   #described: readonly DescribedSetting[] | null = null
 
   constructor(config: BrokerConfig) {
@@ -57,7 +57,7 @@ export class DynamicSettings implements SettingsFollower {
   /** All settings as reported to clients, sorted by name. */
   get described(): readonly DescribedSetting[] {
     this.#current()
-    this.#described ??= describeBrokerSettings(this.#config, this.#seen)
+    this.#described ??= describeBrokerSettings(this.#config, this.#lastStored)
     return this.#described
   }
 
@@ -81,11 +81,11 @@ export class DynamicSettings implements SettingsFollower {
   /** Returns the parsed dynamic values. */
   #current(): ReadonlyMap<string, unknown> {
     const stored = this.#stored()
-    if (stored === this.#seen) return this.#changed
-    this.#seen = stored
+    if (stored === this.#lastStored) return this.#overrides
+    this.#lastStored = stored
     this.#described = null
-    this.#changed = effectiveValues(stored, this.#config.settings['broker.id'])
-    return this.#changed
+    this.#overrides = effectiveValues(stored, this.#config.settings['broker.id'])
+    return this.#overrides
   }
 }
 

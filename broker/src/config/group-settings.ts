@@ -88,7 +88,7 @@ function noEffect(syntax: Syntax, fallback: string | null, reason: string): Grou
   return { ...syntax, default: fallback, documentation: `No effect: ${reason}.` }
 }
 
-function streams(syntax: Syntax, fallback: string | null): GroupSetting {
+function streamsSetting(syntax: Syntax, fallback: string | null): GroupSetting {
   return noEffect(syntax, fallback, 'the Streams group protocol is not supported')
 }
 
@@ -149,20 +149,20 @@ const SETTINGS: Readonly<Record<string, GroupSetting>> = {
     DEAD_LETTERS,
   ),
   'errors.deadletterqueue.copy.record.enable': noEffect(BOOLEAN, 'false', DEAD_LETTERS),
-  'streams.acceptable.recovery.lag': streams(integer(0, INT64_MAX), null),
-  'streams.assignment.interval.ms': streams(integer(0, 15_000), '1000'),
-  'streams.assignor.name': streams(
+  'streams.acceptable.recovery.lag': streamsSetting(integer(0, INT64_MAX), null),
+  'streams.assignment.interval.ms': streamsSetting(integer(0, 15_000), '1000'),
+  'streams.assignor.name': streamsSetting(
     string('sticky', (text) => text === 'sticky'),
     'sticky',
   ),
-  'streams.assignor.offload.enable': streams(BOOLEAN, null),
-  'streams.heartbeat.interval.ms': streams(integer(5000, 15_000), '5000'),
-  'streams.initial.rebalance.delay.ms': streams(integer(0), '3000'),
-  'streams.num.standby.replicas': streams(integer(0, 2), '0'),
-  'streams.num.warmup.replicas': streams(integer(0, 20), null),
-  'streams.rack.aware.assignment.tags': streams(DISTINCT_LIST, ''),
-  'streams.session.timeout.ms': streams(integer(45_000, 60_000), '45000'),
-  'streams.task.offset.interval.ms': streams(integer(15_000), null),
+  'streams.assignor.offload.enable': streamsSetting(BOOLEAN, null),
+  'streams.heartbeat.interval.ms': streamsSetting(integer(5000, 15_000), '5000'),
+  'streams.initial.rebalance.delay.ms': streamsSetting(integer(0), '3000'),
+  'streams.num.standby.replicas': streamsSetting(integer(0, 2), '0'),
+  'streams.num.warmup.replicas': streamsSetting(integer(0, 20), null),
+  'streams.rack.aware.assignment.tags': streamsSetting(DISTINCT_LIST, ''),
+  'streams.session.timeout.ms': streamsSetting(integer(45_000, 60_000), '45000'),
+  'streams.task.offset.interval.ms': streamsSetting(integer(15_000), null),
 }
 
 export function groupTiming(settings: GroupSettingValues | null, protocol: 'consumer' | 'share'): GroupTiming {
@@ -233,10 +233,10 @@ export function describeGroupSettings(
     .sort()
     .flatMap((name): DescribedSetting[] => {
       const setting = SETTINGS[name]!
-      const own = settings[name]
+      const groupValue = settings[name]
       const defaults = defaultsOf(name, setting, brokerSettings)
       const origins: readonly SettingOrigin[] =
-        own === undefined ? defaults : [{ name, value: own, source: 'group' }, ...defaults]
+        groupValue === undefined ? defaults : [{ name, value: groupValue, source: 'group' }, ...defaults]
       if (origins[0] === undefined) return []
       const { value, source } = origins[0]
       const { type, documentation } = setting

@@ -6,7 +6,7 @@ import { DERIVED_SETTINGS, type Derivation } from './kafka-derived-settings.ts'
 import { INERT_BROKER_SETTINGS } from './kafka-dynamic-settings.ts'
 
 /** The inputs of the view that do not come from the broker's settings. */
-export interface BrokerFacts {
+export interface BrokerViewContext {
   /** HOST:PORT at which the requesting client reaches the broker. */
   readonly address: string
   /** Default replication factor of new topics. */
@@ -37,15 +37,18 @@ const CONSTANTS: readonly (readonly [name: string, value: string, type: SettingT
 ]
 
 /** Returns the settings sorted by name. @param described the broker's own settings, including their Kafka aliases. */
-export function kafkaBrokerView(described: readonly DescribedSetting[], facts: BrokerFacts): DescribedSetting[] {
-  const own: Settings = new Map(described.map((setting) => [setting.name, setting]))
+export function kafkaBrokerView(
+  described: readonly DescribedSetting[],
+  context: BrokerViewContext,
+): DescribedSetting[] {
+  const nativeSettings: Settings = new Map(described.map((setting) => [setting.name, setting]))
   const all = [
     ...unsetInertSettings(),
-    ...DERIVED_SETTINGS.flatMap((derivation) => derived(own, derivation)),
+    ...DERIVED_SETTINGS.flatMap((derivation) => derived(nativeSettings, derivation)),
     ...CONSTANTS.map(([name, value, type, documentation]) => fixedSetting(name, value, 'default', type, documentation)),
     ...described,
-    ...replicationSettings(own, facts),
-    ...listenerSettings(own, facts),
+    ...replicationSettings(nativeSettings, context),
+    ...listenerSettings(nativeSettings, context),
   ]
   // If two settings have the same name, the later one wins.
   return [...new Map(all.map((setting) => [setting.name, setting])).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -64,19 +67,22 @@ export function unsetInertSettings(): DescribedSetting[] {
  * Computes a derived setting, rounding times up. The source is never reported as dynamic, because tools would then try
  * to delete the derived setting.
  */
-function derived(own: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
-  const { value = null, source } = own.get(ownName) ?? {}
+function derived(nativeSettings: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
+  const { value = null, source } = nativeSettings.get(ownName) ?? {}
   if (value === null) return []
   const scaled = unit === undefined || value === '-1' ? value : Math.min(Math.ceil(Number(value) / unit), INT32_MAX)
   return [fixedSetting(name, String(scaled), source === 'default' ? source : 'broker', type, `Follows ${ownName}.`)]
 }
 
-function replicationSettings(own: Settings, { replicationFactor, majority }: BrokerFacts): DescribedSetting[] {
+function replicationSettings(
+  nativeSettings: Settings,
+  { replicationFactor, majority }: BrokerViewContext,
+): DescribedSetting[] {
   const setting = (name: string, value: number, documentation: string): DescribedSetting =>
     fixedSetting(name, String(value), 'default', 'int', documentation)
   const replicas = 'The default replication factor.'
   const acknowledging = 'A majority of the default replication factor: acks=all always waits for a majority.'
-  const isSet = (own.get(MIN_INSYNC_REPLICAS)?.source ?? 'default') !== 'default'
+  const isSet = (nativeSettings.get(MIN_INSYNC_REPLICAS)?.source ?? 'default') !== 'default'
   return [
     setting('offsets.topic.replication.factor', replicationFactor, replicas),
     setting('transaction.state.log.replication.factor', replicationFactor, replicas),
@@ -86,15 +92,15 @@ function replicationSettings(own: Settings, { replicationFactor, majority }: Bro
 }
 
 /** The main listener is named after the security protocol that the broker requires. */
-function listenerSettings(own: Settings, { address }: BrokerFacts): DescribedSetting[] {
-  const textOf = (name: string): string => own.get(name)?.value ?? ''
+function listenerSettings(nativeSettings: Settings, { address }: BrokerViewContext): DescribedSetting[] {
+  const textOf = (name: string): string => nativeSettings.get(name)?.value ?? ''
   const transport = textOf('tls') === 'required' ? 'SSL' : 'PLAINTEXT'
   const protocol = textOf('auth') === 'required' ? `SASL_${transport}` : transport
   const withPort = (hostPort: string): string => hostPort.replace(/:0$/, address.slice(address.lastIndexOf(':')))
-  const further = textOf('listeners').split(',').filter(Boolean)
+  const extraListeners = textOf('listeners').split(',').filter(Boolean)
   const listeners = [
     [protocol, withPort(textOf('listen')), withPort(textOf('advertised') || address)],
-    ...further.map((listener) => listener.split(/[=@]/)),
+    ...extraListeners.map((listener) => listener.split(/[=@]/)),
   ]
   const list = (name: string, type: SettingType, item: (listener: string[]) => string): DescribedSetting =>
     fixedSetting(

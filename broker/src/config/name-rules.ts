@@ -23,15 +23,15 @@ export function parseNameRules(text: string): readonly NameRule[] {
       const rest = JSON.stringify(text.slice(position))
       throw new RangeError(`${rest} is not a valid rule: use DEFAULT or RULE:pattern/replacement/, separated by commas`)
     }
-    const [whole, isDefault, pattern = '', replacement = '', letters] = match
-    rules.push(isDefault === undefined ? newRule(pattern, replacement, letters) : (name) => name)
+    const [whole, isDefault, pattern = '', replacement = '', caseFlag] = match
+    rules.push(isDefault === undefined ? newRule(pattern, replacement, caseFlag) : (name) => name)
     position += whole.length
   }
   if (rules.length === 0) throw new RangeError('no rule given: use DEFAULT to keep names unchanged')
   return rules
 }
 
-function newRule(pattern: string, replacement: string, letters: string | undefined): NameRule {
+function newRule(pattern: string, replacement: string, caseFlag: string | undefined): NameRule {
   const whole = regularExpression(pattern)
   return (name) => {
     const match = whole.exec(name)
@@ -39,8 +39,8 @@ function newRule(pattern: string, replacement: string, letters: string | undefin
     const result = replacement.replaceAll(/\\(.)|\$(\d+)/gs, (text, character?: string, digits?: string) =>
       digits === undefined ? (character ?? text) : groupText(match, digits),
     )
-    if (letters === 'L') return result.toLowerCase()
-    return letters === 'U' ? result.toUpperCase() : result
+    if (caseFlag === 'L') return result.toLowerCase()
+    return caseFlag === 'U' ? result.toUpperCase() : result
   }
 }
 

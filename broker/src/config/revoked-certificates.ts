@@ -71,8 +71,8 @@ export function isRevocationChange(text: string): boolean {
  *
  * @param text a whole list or a change; see {@link isRevocationText}.
  */
-export function applyRevocationText(present: string, text: string): string {
-  const steps = isRevocationChange(text) ? [...entriesOf(present), ...entriesOf(text)] : entriesOf(text)
+export function applyRevocationText(currentList: string, text: string): string {
+  const steps = isRevocationChange(text) ? [...entriesOf(currentList), ...entriesOf(text)] : entriesOf(text)
   const byId = new Map<string, Revocation>()
   for (const step of steps) {
     const revocation = parseRevocation(step.replace(/^[+-]/, ''))

@@ -34,26 +34,27 @@ const SYNTAX: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: 
  */
 export function checkedChange({ set, unset }: SettingsChange): SettingsChange | StratalogError {
   const table = allSettings()
-  const own = { set: {} as Record<string, string>, unset: [] as string[] }
+  const normalizedChange = { set: {} as Record<string, string>, unset: [] as string[] }
   for (const [given, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
     const name = ownSettingName(given)
     const setting = table.get(name)
     const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)
-    if (type === undefined) return invalid(given, unknownName(given, table))
-    if (Object.hasOwn(own.set, name) || own.unset.includes(name)) return invalid(given, `${name} is changed twice`)
+    if (type === undefined) return invalid(given, unknownNameMessage(given, table))
+    if (Object.hasOwn(normalizedChange.set, name) || normalizedChange.unset.includes(name))
+      return invalid(given, `${name} is changed twice`)
     if (setting?.isChangeable === false) {
       const how = 'change its flag, variable or file, and restart the broker'
       return invalid(given, `${given} cannot be changed while a broker runs: ${how}`)
     }
     const normal = value === null ? null : type.normalize(value)
-    if (value === null) own.unset.push(name)
-    else if (normal !== null) own.set[name] = normal
+    if (value === null) normalizedChange.unset.push(name)
+    else if (normal !== null) normalizedChange.set[name] = normal
     else {
       const text = `${given} = ${JSON.stringify(value)} is not allowed: it must be ${type.allowed}`
       return invalid(given, text, { value, allowed: type.allowed })
     }
   }
-  return own
+  return normalizedChange
 }
 
 function dynamicType(name: string, setting: Setting<unknown>): Pick<ValueType, 'allowed' | 'normalize'> {
@@ -88,11 +89,11 @@ export function storedValue(name: string, setting: Setting<unknown>, text: strin
 export function brokerSettingFeatures(name: string, value: string): readonly Feature[] {
   if (name.startsWith(TOPIC_DEFAULTS_PREFIX))
     return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)
-  const isEarlier = !DYNAMIC_FROM_LEVEL_3.has(name) && allSettings().get(name)?.schema.try(value).ok === true
-  return isEarlier ? [] : ['kafka-settings']
+  const isValidAtLevel2 = !DYNAMIC_FROM_LEVEL_3.has(name) && allSettings().get(name)?.schema.try(value).ok === true
+  return isValidAtLevel2 ? [] : ['kafka-settings']
 }
 
-function unknownName(name: string, table: ReadonlyMap<string, unknown>): string {
+function unknownNameMessage(name: string, table: ReadonlyMap<string, unknown>): string {
   const source = DERIVED_SETTINGS.find(([derived]) => derived === name)?.[1]
   if (source !== undefined) return `${name} is read-only: it follows ${kafkaSettingName(source)}`
   return `there is no setting ${name}${advice(name, table)}`

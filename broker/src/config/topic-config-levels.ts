@@ -10,7 +10,7 @@ const MEBIBYTE = 1024 * 1024
  * The inclusive ranges that release 0.2.0 accepts. For all other integer configs, that release has the same minimum as
  * this one, and accepts only safe integers.
  */
-const EARLIER_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map([
+const LEVEL_2_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map([
   ['retention.bytes', [-1, Number.MAX_SAFE_INTEGER]],
   ['index.interval.bytes', [512, 16 * MEBIBYTE]],
   ['max.message.bytes', [1024, 60 * MEBIBYTE]],
@@ -19,17 +19,17 @@ const EARLIER_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map([
 /** The features that must be enabled to store `value`, which must be valid. */
 export function topicConfigFeatures(key: string, value: string): readonly Feature[] {
   const feature = topicConfigKey(key)?.feature
-  const ofKey = feature === undefined ? [] : [feature]
-  return isEarlierValue(key, value) ? ofKey : [...ofKey, 'kafka-settings']
+  const keyFeatures = feature === undefined ? [] : [feature]
+  return isLevel2Value(key, value) ? keyFeatures : [...keyFeatures, 'kafka-settings']
 }
 
 /** Whether release 0.2.0 accepts this value. */
-function isEarlierValue(key: string, value: string): boolean {
+function isLevel2Value(key: string, value: string): boolean {
   const type = topicConfigKey(key)?.type
   if (type === undefined) return true
   if (type.kind === 'decimal') return PLAIN_DECIMAL.test(value)
   if (type.kind !== 'integer') return value !== '' && type.choices.includes(value)
-  const [min, max] = EARLIER_RANGES.get(key) ?? [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER]
+  const [min, max] = LEVEL_2_RANGES.get(key) ?? [Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER]
   return /^-?\d{1,16}$/.test(value) && Number(value) >= min && Number(value) <= max
 }
 

@@ -85,14 +85,14 @@ export function decideRegisterBroker(
     return new StratalogError('BROKER_DECOMMISSIONED', text)
   }
   const known = image.brokers.get(brokerId)
-  if (known === undefined) return withBalancing(registered(null, registration, false), image)
+  if (known === undefined) return withBalancing(acceptRegistration(null, registration, false), image)
   if (known.formerRuns.includes(runs.at(-1)!)) {
     const text = `broker ${brokerId} has been started again since this registration was sent`
     return new StratalogError('DUPLICATE_BROKER_REGISTRATION', text)
   }
   if (known.directoryId === directoryId) {
-    if (known.run === runs.at(-1)) return repeated(known, registration)
-    if (runs.includes(known.run) && !isRunUp(known)) return registered(known, registration, false)
+    if (known.run === runs.at(-1)) return acceptRepeatedRegistration(known, registration)
+    if (runs.includes(known.run) && !isRunUp(known)) return acceptRegistration(known, registration, false)
   }
   if (isBrokerUp(known)) {
     const text = `broker ${brokerId} is running at ${known.peerHost}:${known.peerPort} with data directory ${known.directoryId}; this one is ${directoryId === known.directoryId ? 'a copy of it' : directoryId}`
@@ -101,7 +101,7 @@ export function decideRegisterBroker(
   const isGenerationExhausted = replicasOn(image, brokerId).some(({ generation }) => generation >= GENERATION_MAX)
   if (isGenerationExhausted)
     return invalid(`broker ${brokerId} has lost its storage too often; give it another broker id`)
-  return checkLostStorage(image, known, registration, context) ?? registered(known, registration, true)
+  return checkLostStorage(image, known, registration, context) ?? acceptRegistration(known, registration, true)
 }
 
 /** Decides on draining a broker. Rejected if a partition or the metadata log would have no majority without it. */
@@ -191,7 +191,7 @@ function checkRegistration(registration: BrokerRegistration): StratalogError | n
   return null
 }
 
-function registered(
+function acceptRegistration(
   known: BrokerImage | null,
   { clusterId: _, runs, ...broker }: BrokerRegistration,
   storageLost: boolean,
@@ -204,7 +204,7 @@ function registered(
 }
 
 /** Handles a repeated registration of the same run, in which only the addresses can differ. */
-function repeated(known: BrokerImage, registration: BrokerRegistration): Decision {
+function acceptRepeatedRegistration(known: BrokerImage, registration: BrokerRegistration): Decision {
   const { host, port, rack, peerHost, peerPort } = registration
   const isKnown =
     known.host === host &&
@@ -250,13 +250,13 @@ function* partitionsOf(image: MetadataImage): Generator<readonly [topic: TopicIm
 export function checkQuorums(
   image: MetadataImage,
   brokerId: number,
-  isLeft: (replica: ReplicaId) => boolean,
+  isRemaining: (replica: ReplicaId) => boolean,
   event: string,
 ): StratalogError | null {
   const lost: string[] = []
   const check = (name: string, replicas: readonly ReplicaId[]): void => {
     if (replicaOn(replicas, brokerId) === undefined) return
-    if (replicas.filter(isLeft).length < quorumOf(replicas.length)) lost.push(name)
+    if (replicas.filter(isRemaining).length < quorumOf(replicas.length)) lost.push(name)
   }
   check('the controllers', image.controllers)
   for (const [{ name }, { partition, replicas }] of partitionsOf(image)) check(`${name}-${partition}`, replicas)

@@ -87,7 +87,7 @@ export class CommandSender {
       if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
       try {
         const response = await this.#attempt(command, deadlineMs - clock.monotonicMs())
-        await this.#applied(response.metadataOffset, topic, deadlineMs - clock.monotonicMs())
+        await this.#waitUntilApplied(response.metadataOffset, topic, deadlineMs - clock.monotonicMs())
         return response
       } catch (error) {
         if (!isStratalogError(error) || !RETRIABLE_ERRORS.has(error.code) || this.#closed) throw error
@@ -136,7 +136,7 @@ export class CommandSender {
    * Waits until this broker has applied the metadata up to the offset and, for a limited time, until it has opened the
    * replicas of `topic`. Errors: REQUEST_TIMED_OUT.
    */
-  async #applied(metadataOffset: number, topic: string | null, remainingMs: number): Promise<void> {
+  async #waitUntilApplied(metadataOffset: number, topic: string | null, remainingMs: number): Promise<void> {
     const { metadataLog, clock } = this.#options
     const { promise, resolve, reject } = withResolvers<void>()
     const cancel = clock.schedule(Math.max(1, remainingMs), () => {

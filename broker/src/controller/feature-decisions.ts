@@ -33,13 +33,13 @@ export function decideUpgradeCluster(
 ): Decision {
   const { featureLevel: previousFeatureLevel } = image
   if (!Number.isSafeInteger(requested) || requested < 0 || requested > FEATURE_LEVEL_MAX) {
-    return refused(`feature level is ${requested}; the active controller supports 1 to ${FEATURE_LEVEL_MAX}`)
+    return featureUpdateError(`feature level is ${requested}; the active controller supports 1 to ${FEATURE_LEVEL_MAX}`)
   }
-  const known = knownLevels(image, context)
+  const known = supportedLevels(image, context)
   const highest = Math.min(FEATURE_LEVEL_MAX, ...[...known.values()].filter((level) => level !== null))
   const featureLevel = requested === 0 ? Math.max(highest, previousFeatureLevel) : requested
   if (featureLevel < previousFeatureLevel) {
-    return refused(`the cluster is at feature level ${previousFeatureLevel}; a level is never lowered`)
+    return featureUpdateError(`the cluster is at feature level ${previousFeatureLevel}; a level is never lowered`)
   }
   const result = { featureLevel, previousFeatureLevel }
   if (featureLevel === previousFeatureLevel) return accepted([], result)
@@ -47,7 +47,7 @@ export function decideUpgradeCluster(
   if (behind.length > 0) {
     const named = behind.slice(0, LISTED_COUNT_MAX).map(([id, level]) => blockingReason(image, id, level, featureLevel))
     const more = behind.length > named.length ? `; and ${behind.length - named.length} more` : ''
-    return refused(`feature level ${featureLevel} cannot be enabled yet: ${named.join('; ')}${more}`)
+    return featureUpdateError(`feature level ${featureLevel} cannot be enabled yet: ${named.join('; ')}${more}`)
   }
   return accepted([{ type: 'feature-level-raised', featureLevel }], result)
 }
@@ -56,7 +56,7 @@ export function decideUpgradeCluster(
  * Returns the highest level that each broker supports, by id; null for one that is down, because it may start with any
  * release.
  */
-function knownLevels(image: MetadataImage, context: DecisionContext): Map<number, number | null> {
+function supportedLevels(image: MetadataImage, context: DecisionContext): Map<number, number | null> {
   const ids = new Set([...image.brokers.keys(), ...image.controllers.map(({ brokerId }) => brokerId)])
   return new Map(
     [...ids]
@@ -148,6 +148,6 @@ function settingFeatures(configs: Readonly<Record<string, string>>): readonly Fe
   return Object.entries(configs).flatMap(([key, value]) => topicConfigFeatures(key, value))
 }
 
-function refused(message: string): StratalogError {
+function featureUpdateError(message: string): StratalogError {
   return new StratalogError('FEATURE_UPDATE_FAILED', message)
 }

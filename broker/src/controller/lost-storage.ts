@@ -27,7 +27,7 @@ import { type BrokerRegistration, type Command, type Decision, type DecisionCont
 const LISTED_COUNT_MAX = 5
 
 /** The state of the partitions that the broker had a replica of. */
-interface Findings {
+interface AffectedPartitions {
   /** Names of the partitions that can elect a leader again. */
   readonly waiting: string[]
   /** Names of the partitions that can never elect a leader again. */
@@ -49,7 +49,7 @@ export function checkLostStorage(
   context: Pick<DecisionContext, 'hasLeader' | 'isBrokerUp' | 'comesWithoutStorage'>,
 ): StratalogError | null {
   const { brokerId } = known
-  const findings: Findings = { waiting: [], lost: [], down: new Set(), emptied: new Set() }
+  const findings: AffectedPartitions = { waiting: [], lost: [], down: new Set(), emptied: new Set() }
   for (const { name, topicId, partitions } of image.topicsById.values()) {
     for (const partition of partitions) {
       if (replicaOfPartition(partition, brokerId) === undefined) continue
@@ -70,7 +70,7 @@ export function lacksStorage(image: MetadataImage, { brokerId, directoryId, runs
 }
 
 function classifyPartition(
-  { waiting, lost, down, emptied }: Findings,
+  { waiting, lost, down, emptied }: AffectedPartitions,
   name: string,
   { replicas, target }: PartitionImage,
   image: MetadataImage,
@@ -92,24 +92,24 @@ function classifyPartition(
   names.push(name)
 }
 
-function quorumLostError(what: string, { lost, emptied }: Findings): StratalogError {
+function quorumLostError(what: string, { lost, emptied }: AffectedPartitions): StratalogError {
   const alsoLost =
     emptied.size === 0 ? '' : `, ${brokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} also lost data`
   const text =
-    `${what}${alsoLost}, and the other brokers cannot rebuild its replicas of ${listed(lost)}: ` +
+    `${what}${alsoLost}, and the other brokers cannot rebuild its replicas of ${formatList(lost)}: ` +
     'mount the disk with that data and restart the broker. If that disk is permanently lost, delete these topics first, or ' +
     'start the broker under another id'
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
 
-function retryLaterError(what: string, { waiting, down }: Findings): StratalogError {
+function retryLaterError(what: string, { waiting, down }: AffectedPartitions): StratalogError {
   const remedy =
     down.size > 0
       ? `start ${brokers(down)}, or mount its previous disk`
       : 'all brokers with other replicas are up, so a leader should be elected shortly. If not, they lack data from its previous ' +
         'disk: mount that disk, or delete these topics if it is permanently lost'
   const text =
-    `${what}. Its replicas can be rebuilt once ${listed(waiting)} ` +
+    `${what}. Its replicas can be rebuilt once ${formatList(waiting)} ` +
     `${waiting.length === 1 ? 'has a leader' : 'have leaders'}: ${remedy}`
   return new StratalogError('NOT_ENOUGH_REPLICAS', text)
 }
@@ -122,16 +122,16 @@ function describeDirectory(known: BrokerImage, { directoryId }: BrokerRegistrati
 
 function brokers(ids: ReadonlySet<number>): string {
   const sorted = [...ids].sort((left, right) => left - right)
-  return `broker${ids.size === 1 ? '' : 's'} ${listed(sorted.map(String))}`
+  return `broker${ids.size === 1 ? '' : 's'} ${formatList(sorted.map(String))}`
 }
 
-function listed(names: readonly string[]): string {
+function formatList(names: readonly string[]): string {
   const shown = names.slice(0, LISTED_COUNT_MAX).join(', ')
   return names.length > LISTED_COUNT_MAX ? `${shown} and ${names.length - LISTED_COUNT_MAX} more` : shown
 }
 
 /** The errors of {@link checkLostStorage}. No other registration check uses these codes. */
-const LOST_STORAGE: ReadonlySet<string> = new Set(['QUORUM_WOULD_BE_LOST', 'NOT_ENOUGH_REPLICAS'])
+const LOST_STORAGE_ERRORS: ReadonlySet<string> = new Set(['QUORUM_WOULD_BE_LOST', 'NOT_ENOUGH_REPLICAS'])
 
 /**
  * Tracks the brokers whose registration was rejected because they lost their storage.
@@ -148,7 +148,7 @@ export class RefusedBrokers {
     if (command.type !== 'register-broker') return
     const known = image.brokers.get(command.registration.brokerId)
     if (known === undefined) return
-    const isRefused = decision instanceof StratalogError && LOST_STORAGE.has(decision.code)
+    const isRefused = decision instanceof StratalogError && LOST_STORAGE_ERRORS.has(decision.code)
     if (isRefused) this.#lastRuns.set(known.brokerId, known.run)
     else if (!(decision instanceof StratalogError)) this.#lastRuns.delete(known.brokerId)
   }

@@ -90,7 +90,7 @@ export function decideRenewReplica(
     const text = `broker ${brokerId} holds no replica of ${topic.name}-${number}`
     return new StratalogError('REPLICA_NOT_AVAILABLE', text, where)
   }
-  return renewal(current, lost, where, topicId, partition.replicas)
+  return decideRenewal(current, lost, where, topicId, partition.replicas)
 }
 
 function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Decision {
@@ -99,11 +99,11 @@ function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Deci
   if (broker instanceof StratalogError) return broker
   const current = { brokerId, generation: broker.metadataGeneration }
   const where = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
-  return renewal(current, lost, where, METADATA_TOPIC_ID, image.controllers)
+  return decideRenewal(current, lost, where, METADATA_TOPIC_ID, image.controllers)
 }
 
 /** @param voters the current voters. The renewal is rejected if the lost replica is the only one. */
-function renewal(
+function decideRenewal(
   current: ReplicaId,
   lost: ReplicaId,
   where: { readonly topic: string; readonly partition: number },

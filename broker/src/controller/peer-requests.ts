@@ -138,11 +138,11 @@ export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerResponse> 
   timeoutMs: 5000,
   request: {
     encode: encodeVersioned,
-    decode: (bytes) => decoded(bytes, requestSchema, "the controller's request"),
+    decode: (bytes) => decodeBody(bytes, requestSchema, "the controller's request"),
   },
   response: {
     encode: (answer) => encodeVersioned({ ...answer, topic: answer.topic === null ? null : topicRow(answer.topic) }),
-    decode: (bytes) => decoded(bytes, responseSchema, "the controller's response"),
+    decode: (bytes) => decodeBody(bytes, responseSchema, "the controller's response"),
   },
 }
 
@@ -218,7 +218,7 @@ function isReadableByAllReleases(command: RemoteCommand): boolean {
   }
 }
 
-function decoded<Value>(bytes: Buffer, schema: v.Type<Value>, where: string): Value {
+function decodeBody<Value>(bytes: Buffer, schema: v.Type<Value>, where: string): Value {
   try {
     return decodeVersioned(bytes, schema, where)
   } catch (cause) {

@@ -8,7 +8,7 @@ import {
 } from '../config/topic-config.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { newPartition, type PartitionRecord } from '../metadata/metadata-records.ts'
-import { checkTopicName, internalTopic, isInternalTopic } from '../metadata/topic-name.ts'
+import { checkTopicName, internalTopicError, isInternalTopic } from '../metadata/topic-name.ts'
 import {
   type Assignments,
   accepted,
@@ -48,7 +48,7 @@ export function decideDeleteTopic(
 ): Decision {
   const topic = findTopic(image, name)
   if (topic instanceof StratalogError) return topic
-  if (isInternalTopic(name)) return internalTopic(name)
+  if (isInternalTopic(name)) return internalTopicError(name)
   const { topicId } = topic
   if (expectedId !== undefined && expectedId !== topicId) {
     return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} now has a different id`, { topic: name })
@@ -61,7 +61,7 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
   const { name, set, unset } = command
   const topic = findTopic(image, name)
   if (topic instanceof StratalogError) return topic
-  if (isInternalTopic(name)) return internalTopic(name)
+  if (isInternalTopic(name)) return internalTopicError(name)
   const error = checkConfigs(set) ?? checkUnset(set, unset)
   if (error !== null) return error
   const { topicId, configs } = topic
@@ -84,7 +84,7 @@ export function decideAddPartitions(
   const topic = findTopic(image, name)
   if (topic instanceof StratalogError) return topic
   const current = topic.partitions.length
-  const error = isInternalTopic(name) ? internalTopic(name) : checkPartitionCount(name, partitionCount)
+  const error = isInternalTopic(name) ? internalTopicError(name) : checkPartitionCount(name, partitionCount)
   if (error !== null) return error
   if (partitionCount <= current) {
     return invalidPartitions(name, `topic ${name} has ${current} partitions; ${partitionCount} would not add any`)
@@ -145,7 +145,7 @@ export function placedPartitions(
 }
 
 function checkClientTopic(name: string): StratalogError | null {
-  return checkTopicName(name) ?? (isInternalTopic(name) ? internalTopic(name) : null)
+  return checkTopicName(name) ?? (isInternalTopic(name) ? internalTopicError(name) : null)
 }
 
 function checkNameUnused(image: MetadataImage, name: string): StratalogError | null {

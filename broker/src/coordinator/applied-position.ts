@@ -29,7 +29,7 @@ export function isMark(record: CoordinatorRecord): record is CheckpointMark {
 }
 
 /** Returns the position after a checkpoint mark. @param offset a batch boundary at or below the mark. */
-export function markSeen(
+export function positionAfterMark(
   position: AppliedPosition,
   { type, checkpointId }: CheckpointMark,
   offset: number,
@@ -39,7 +39,7 @@ export function markSeen(
   return { ...position, bytesSinceCheckpoint: 0, begun: null, neededFrom: position.begun.offset }
 }
 
-export function batchApplied(position: AppliedPosition, endOffset: number, sizeBytes: number): AppliedPosition {
+export function positionAfterBatch(position: AppliedPosition, endOffset: number, sizeBytes: number): AppliedPosition {
   invariant(endOffset > position.foldedEnd, 'batches are applied in the order of the log')
   return { ...position, foldedEnd: endOffset, bytesSinceCheckpoint: position.bytesSinceCheckpoint + sizeBytes }
 }

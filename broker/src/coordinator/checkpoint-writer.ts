@@ -32,11 +32,11 @@ export interface CheckpointWriterOptions {
 }
 
 /** A checkpoint begins when the log has grown by this multiple of the size of the live state. */
-const GROWTH_MAX = 4
+const LOG_GROWTH_FACTOR = 4
 /** Chunks are limited by record count, as an approximation of their size. */
 const CHUNK_RECORDS_MAX = 2000
 const CHUNK_JOBS_MAX = 200
-const JOB_BYTES = 100
+const JOB_OVERHEAD_BYTES = 100
 
 export class CheckpointWriter {
   readonly #options: CheckpointWriterOptions
@@ -56,7 +56,8 @@ export class CheckpointWriter {
   maybeBegin({ foldedEnd, bytesSinceCheckpoint }: AppliedPosition): boolean {
     const { shard, bytesMin } = this.#options
     if (this.#writtenEnd === null || foldedEnd < this.#writtenEnd) return false
-    if (bytesSinceCheckpoint <= Math.max(bytesMin, GROWTH_MAX * (shard.stateBytes + this.#delayedBytes))) return false
+    if (bytesSinceCheckpoint <= Math.max(bytesMin, LOG_GROWTH_FACTOR * (shard.stateBytes + this.#delayedBytes)))
+      return false
     this.#writtenEnd = null
     this.#changedJobs = new Set()
     // The end of the term aborts the checkpoint; the next leader starts another.
@@ -91,7 +92,7 @@ export class CheckpointWriter {
     }
     for await (const record of store.delayed()) {
       jobs.pending.push(record)
-      if (record.type === 'delayed-job') jobs.bytes += JOB_BYTES + (record.value?.value?.length ?? 0)
+      if (record.type === 'delayed-job') jobs.bytes += JOB_OVERHEAD_BYTES + (record.value?.value?.length ?? 0)
       if (jobs.pending.length >= CHUNK_JOBS_MAX) await append(takeUnchanged())
     }
     await append([...takeUnchanged(), { type: 'checkpoint-end', checkpointId }])

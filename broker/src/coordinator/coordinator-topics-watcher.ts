@@ -35,7 +35,7 @@ const REQUEST_PAUSE_MS = 5000
 export class CoordinatorTopicsWatcher {
   readonly #options: CoordinatorTopicsWatcherOptions
   readonly #catalog = new TopicCatalogBuilder()
-  readonly #stops: ReadonlyArray<() => void>
+  readonly #unsubscribes: ReadonlyArray<() => void>
   #image: MetadataImage | null = null
   /** Cancels the timer that checks the topics again after a request for more replicas; null if none is running. */
   #cancelPause: (() => void) | null = null
@@ -44,7 +44,7 @@ export class CoordinatorTopicsWatcher {
   constructor(options: CoordinatorTopicsWatcherOptions) {
     const { controller, registry, cluster } = options
     this.#options = options
-    this.#stops = [
+    this.#unsubscribes = [
       controller.onChange(() => this.#update()),
       registry.onChange(() => this.#update()),
       cluster.onChange(() => this.#requestReplicas()),
@@ -53,7 +53,7 @@ export class CoordinatorTopicsWatcher {
   }
 
   close(): void {
-    for (const stop of this.#stops) stop()
+    for (const stop of this.#unsubscribes) stop()
     this.#cancelPause?.()
   }
 

@@ -38,7 +38,7 @@ export class RecordAppender<Record> {
   readonly #encode: (record: Record) => EncodedRecord
   readonly #clock: Clock
   readonly #onFailed: (error: StratalogError) => void
-  readonly #waiting = new Set<OpenBatch>()
+  readonly #inFlight = new Set<OpenBatch>()
   #open: OpenBatch | null = null
   #isGathering = false
   /** The number of requests that the next batch waits for, until {@link #dueMs}. */
@@ -101,9 +101,9 @@ export class RecordAppender<Record> {
     if (this.#failure !== null) return
     this.#failure = error
     this.#cancelTimer?.()
-    for (const { reject } of this.#waiting) reject(error)
+    for (const { reject } of this.#inFlight) reject(error)
     this.#open?.reject(error)
-    this.#waiting.clear()
+    this.#inFlight.clear()
     this.#open = null
     this.#pendingBytes = 0
   }
@@ -121,8 +121,8 @@ export class RecordAppender<Record> {
   }
 
   #maybeFlush(): void {
-    if (this.#open === null || this.#waiting.size >= IN_FLIGHT_COUNT_MAX) return
-    const isComplete = this.#waiting.size === 0 && this.#open.requestCount >= this.#expectedCount
+    if (this.#open === null || this.#inFlight.size >= IN_FLIGHT_COUNT_MAX) return
+    const isComplete = this.#inFlight.size === 0 && this.#open.requestCount >= this.#expectedCount
     const waitMs = this.#dueMs - this.#clock.monotonicMs()
     if (isComplete || waitMs <= 0) this.#flush()
     else {
@@ -142,7 +142,7 @@ export class RecordAppender<Record> {
     batch.flushedAtMs = this.#clock.monotonicMs()
     this.#dueMs = batch.flushedAtMs + LINGER_MS_MAX
     this.#lastCommit = batch.commit
-    this.#waiting.add(batch)
+    this.#inFlight.add(batch)
     const bytes = batch.builder.buildSync()
     const sizeBytes = bytes.length
     this.#pendingBytes += sizeBytes
@@ -154,12 +154,12 @@ export class RecordAppender<Record> {
 
   #onCommitted(batch: OpenBatch, sizeBytes: number): void {
     if (this.#failure !== null) return
-    this.#waiting.delete(batch)
+    this.#inFlight.delete(batch)
     this.#pendingBytes -= sizeBytes
     batch.resolve()
     const nowMs = this.#clock.monotonicMs()
     this.#expectedCount = batch.requestCount
-    if (this.#waiting.size === 0) this.#dueMs = Math.min(this.#dueMs, nowMs + (nowMs - batch.flushedAtMs) / 2)
+    if (this.#inFlight.size === 0) this.#dueMs = Math.min(this.#dueMs, nowMs + (nowMs - batch.flushedAtMs) / 2)
     this.#cancelTimer?.()
     this.#cancelTimer = null
     this.#maybeFlush()

@@ -42,7 +42,7 @@ const RECOVERY_SLOT = Buffer.alloc(RECOVERY_SLOT_BYTES)
 export class Checkpointer {
   readonly snapshots: StateSnapshotFiles
   readonly #core: LogCore
-  #knownRecoveryPointPath: string | null = null
+  #cachedRecoveryPointPath: string | null = null
   #recoverySequence: number
   #generation: number
   #scan: ScanStart
@@ -93,8 +93,8 @@ export class Checkpointer {
    * the open-file cache.
    */
   get #recoveryPointPath(): string {
-    this.#knownRecoveryPointPath ??= join(this.#core.directory, RECOVERY_POINT_FILE)
-    return this.#knownRecoveryPointPath
+    this.#cachedRecoveryPointPath ??= join(this.#core.directory, RECOVERY_POINT_FILE)
+    return this.#cachedRecoveryPointPath
   }
 
   get scanOffset(): number {

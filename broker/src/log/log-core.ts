@@ -110,7 +110,7 @@ export interface PartitionLogOptions {
 }
 
 const OPEN: LogState = { kind: 'open' }
-const OWN_TAIL_BYTES = 1024 * 1024
+const DEFAULT_TAIL_BYTES = 1024 * 1024
 
 export class LogCore {
   readonly options: PartitionLogOptions
@@ -159,7 +159,7 @@ export class LogCore {
     this.fileSystem = options.fileSystem
     this.openFiles = options.openFiles
     this.config = options.config
-    this.tail = new TailCache(options.tails ?? new TailCacheBudget(OWN_TAIL_BYTES))
+    this.tail = new TailCache(options.tails ?? new TailCacheBudget(DEFAULT_TAIL_BYTES))
   }
 
   get state(): LogState {

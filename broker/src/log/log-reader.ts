@@ -180,7 +180,7 @@ export class LogReader {
 
   /** Calls `visit` with the header of every batch in [from, endOffset). */
   async replayHeaders(from: Offset, endOffset: Offset, visit: (header: BatchHeader) => void): Promise<void> {
-    for await (const { bytes } of this.#reads(from, endOffset, REPLAY_READ_BYTES)) {
+    for await (const { bytes } of this.#readChunks(from, endOffset, REPLAY_READ_BYTES)) {
       for (const { header } of iterateBatches(bytes)) if (header.lastOffset >= from) visit(header)
     }
   }
@@ -189,13 +189,13 @@ export class LogReader {
   async check(from: Offset, last: Offset): Promise<void> {
     const { logStartOffset, flushedEndOffset } = this.#core
     const start = toOffset(Math.max(from, logStartOffset))
-    for await (const { nextOffset } of this.#reads(start, flushedEndOffset, REPLAY_READ_BYTES)) {
+    for await (const { nextOffset } of this.#readChunks(start, flushedEndOffset, REPLAY_READ_BYTES)) {
       if (nextOffset > last) return
     }
   }
 
   /** Reads [from, endOffset) in chunks. */
-  async *#reads(from: Offset, endOffset: Offset, maxBytes: number): AsyncGenerator<ReadResult, void> {
+  async *#readChunks(from: Offset, endOffset: Offset, maxBytes: number): AsyncGenerator<ReadResult, void> {
     for (let next = from; next < endOffset; ) {
       const found = await this.read(next, endOffset, maxBytes)
       if (found.chunks.length === 0) return
@@ -233,12 +233,12 @@ export class LogReader {
 
   async #readSegment(file: FileHandle, segment: Segment, query: Query): Promise<Buffer | null> {
     if (await segment.lacksIndex()) await this.repair(segment)
-    const start = this.#continue(segment, query.from) ?? (await segment.locate(query.from))
+    const start = this.#takeContinuation(segment, query.from) ?? (await segment.locate(query.from))
     const { truncationCount } = this.#core
     const read = new SegmentRead(this.#core, file, segment, query)
     const found = await read.run(start)
     if (found !== 'anchor-mismatch') {
-      if (found !== null) this.#remember(read.end, { segment, position: read.endPosition, truncationCount })
+      if (found !== null) this.#saveContinuation(read.end, { segment, position: read.endPosition, truncationCount })
       return found
     }
     await this.repair(segment)
@@ -247,7 +247,7 @@ export class LogReader {
     return again
   }
 
-  #continue(segment: Segment, from: Offset): ReadStart | null {
+  #takeContinuation(segment: Segment, from: Offset): ReadStart | null {
     const known = this.#continuations?.get(from)
     if (known === undefined) return null
     this.#continuations!.delete(from)
@@ -255,7 +255,7 @@ export class LogReader {
     return isValid ? { position: known.position, anchorLastOffset: null, baseOffset: from } : null
   }
 
-  #remember(offset: Offset, end: Continuation): void {
+  #saveContinuation(offset: Offset, end: Continuation): void {
     this.#continuations ??= new Map()
     this.#continuations.delete(offset)
     this.#continuations.set(offset, end)
@@ -291,7 +291,7 @@ export class LogReader {
   }
 
   async #searchTimestamp(from: Offset, endOffset: Offset, timestampMs: number): Promise<TimestampHit | null> {
-    for await (const { bytes } of this.#reads(from, endOffset, TIMESTAMP_READ_BYTES)) {
+    for await (const { bytes } of this.#readChunks(from, endOffset, TIMESTAMP_READ_BYTES)) {
       for (const { position, header } of iterateBatches(bytes)) {
         if (maxTimestampOf(bytes, position) < timestampMs || isControl(bytes, position)) continue
         const hit = await withDecompressionLimit(header, () => this.#firstRecordAt(bytes, position, timestampMs))
@@ -304,7 +304,7 @@ export class LogReader {
   /** @param bound an upper bound on the timestamps. The search stops at a record that reaches it. */
   async #greatestBetween(from: Offset, endOffset: Offset, bound: number): Promise<number> {
     let greatest = NO_TIMESTAMP
-    for await (const { bytes } of this.#reads(from, endOffset, TIMESTAMP_READ_BYTES)) {
+    for await (const { bytes } of this.#readChunks(from, endOffset, TIMESTAMP_READ_BYTES)) {
       for (const { position, header } of iterateBatches(bytes)) {
         if (header.control || header.maxTimestamp <= greatest) continue
         const inBatch = await withDecompressionLimit(header, () => greatestIn(bytes, position, header, from))

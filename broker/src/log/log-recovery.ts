@@ -95,7 +95,7 @@ class Recovery {
    * Whether files were created or removed. A checkpoint is then due, because its directory sync makes those changes
    * durable.
    */
-  #namesChanged = false
+  #directoryEntriesChanged = false
   /**
    * Whether some records have an unknown age. Their age then counts from this startup, and a checkpoint must record
    * that time.
@@ -130,7 +130,7 @@ class Recovery {
     core.deletions = new DeletionRequests(checkpoint.deletions)
     if (checkpoint.transactions !== undefined) core.transactions = new LogTransactions(checkpoint.transactions)
     const stop = await this.#scanSegments()
-    const truncatedBytes = await this.#settleEnd(stop)
+    const truncatedBytes = await this.#repairLogEnd(stop)
     const { epochFile } = this.#inputs
     const { entries } = core.epochs
     const epochFileIsCurrent =
@@ -154,7 +154,7 @@ class Recovery {
    */
   async #mustCheckpoint(): Promise<boolean> {
     const { redo, generation } = this.#checkpoint
-    if (redo !== null || generation === 0 || this.#namesChanged || this.#isAgeUnknown || this.#hasUnsealed())
+    if (redo !== null || generation === 0 || this.#directoryEntriesChanged || this.#isAgeUnknown || this.#hasUnsealed())
       return true
     return !this.#epochFileMatches() || (await this.#hasUntrustedIndexEntries())
   }
@@ -203,7 +203,7 @@ class Recovery {
     const path = segmentFilePath(directory, sealed.baseOffset, 'log')
     const sizeBytes = this.#logBases.includes(sealed.baseOffset) ? await fileSystem.size(path) : null
     if (sizeBytes === null) throw new LogSegmentCorruptError(path, sealed.baseOffset, 0, 'the file is missing')
-    const trusted = await this.#settleReplacement(sealed, sizeBytes)
+    const trusted = await this.#resolveInterruptedReplacement(sealed, sizeBytes)
     if (sizeBytes !== trusted.sizeBytes) {
       const reason = `the file has ${sizeBytes} bytes, ${sealed.sizeBytes} were sealed`
       throw new LogSegmentCorruptError(path, sealed.baseOffset, Math.min(sizeBytes, sealed.sizeBytes), reason)
@@ -217,7 +217,7 @@ class Recovery {
    * Determines from the file size whether an interrupted compaction left the old or the compacted file. Deletes the
    * indexes, because they may belong to the other file.
    */
-  async #settleReplacement(sealed: SealedSegment, sizeBytes: number): Promise<SealedSegment> {
+  async #resolveInterruptedReplacement(sealed: SealedSegment, sizeBytes: number): Promise<SealedSegment> {
     const { replacement, ...before } = sealed
     if (replacement === undefined) return sealed
     const { directory, fileSystem, openFiles } = this.#core
@@ -229,7 +229,7 @@ class Recovery {
     }
     // The checkpoint must not refer to a file whose rename is not durable.
     await fileSystem.syncDirectory(directory)
-    this.#namesChanged = true
+    this.#directoryEntriesChanged = true
     return sizeBytes === replacement.sizeBytes ? { ...before, ...replacement } : before
   }
 
@@ -257,7 +257,7 @@ class Recovery {
     }
     await this.#core.openFiles.create(segment.logPath)
     this.#logBases = [...this.#logBases, segment.baseOffset].sort((left, right) => left - right)
-    this.#namesChanged = true
+    this.#directoryEntriesChanged = true
   }
 
   async #scanSegment(segment: Segment): Promise<ScanEnd> {
@@ -302,7 +302,7 @@ class Recovery {
   }
 
   /** Truncates a torn write at the end, or reports corruption; syncs what was scanned. @returns truncated bytes. */
-  async #settleEnd(stop: ScanEnd): Promise<number> {
+  async #repairLogEnd(stop: ScanEnd): Promise<number> {
     const core = this.#core
     const { activeSegment, fileSystem } = core
     const { endOffset, logPath, sizeBytes } = activeSegment
@@ -393,11 +393,11 @@ class Recovery {
       if (await fileSystem.exists(path)) await fileSystem.remove(path)
     }
     this.#logBases = this.#logBases.filter((other) => other !== base)
-    this.#namesChanged = true
+    this.#directoryEntriesChanged = true
   }
 
   async #removeSnapshotsBeyond(endOffset: number): Promise<void> {
-    if (await this.#inputs.snapshots.removeBeyond(endOffset)) this.#namesChanged = true
+    if (await this.#inputs.snapshots.removeBeyond(endOffset)) this.#directoryEntriesChanged = true
   }
 }
 

@@ -110,8 +110,8 @@ class SegmentScrub {
   readonly #segment: Segment
   readonly #buffer: Buffer
   readonly #truncationCount: number
-  readonly #limit: number
-  readonly #end: number
+  readonly #segmentSizeBytes: number
+  readonly #segmentEndOffset: number
   readonly #flushedEnd: number
   #offset: number
   #position: number
@@ -122,8 +122,8 @@ class SegmentScrub {
     this.#segment = segment
     this.#buffer = buffer
     this.#truncationCount = cursor.truncationCount
-    this.#limit = segment.sizeBytes
-    this.#end = segment.endOffset
+    this.#segmentSizeBytes = segment.sizeBytes
+    this.#segmentEndOffset = segment.endOffset
     this.#flushedEnd = core.flushedEndOffset
     this.#offset = cursor.offset
     this.#position = cursor.position
@@ -147,8 +147,8 @@ class SegmentScrub {
   }
 
   async #fill(file: FileHandle): Promise<number> {
-    const wanted = Math.min(this.#buffer.length, this.#limit - this.#position)
-    if (wanted <= 0) throw this.#corruption(`the segment ends before offset ${this.#end}`)
+    const wanted = Math.min(this.#buffer.length, this.#segmentSizeBytes - this.#position)
+    if (wanted <= 0) throw this.#corruption(`the segment ends before offset ${this.#segmentEndOffset}`)
     const readBytes = await file.read(this.#buffer.subarray(0, wanted), this.#position)
     this.#readBytes += readBytes
     if (readBytes < wanted) throw this.#corruption(`the file ends at byte ${this.#position + readBytes}`)
@@ -179,7 +179,7 @@ class SegmentScrub {
 
   /** Returns the size of the batch after checking that it fits in the segment. */
   #sizeAt(at: number): number {
-    const restBytes = this.#limit - this.#position
+    const restBytes = this.#segmentSizeBytes - this.#position
     try {
       readBatchHeader(this.#buffer, at)
     } catch (error) {
@@ -208,8 +208,9 @@ class SegmentScrub {
   #next(): ScrubCursor | null {
     if (this.#offset >= this.#flushedEnd) return null
     const { baseOffset, sealedAtMs, revision } = this.#segment
-    const isRead = this.#position >= this.#limit
-    if (isRead && this.#offset !== this.#end) throw this.#corruption(`the segment ends before offset ${this.#end}`)
+    const isRead = this.#position >= this.#segmentSizeBytes
+    if (isRead && this.#offset !== this.#segmentEndOffset)
+      throw this.#corruption(`the segment ends before offset ${this.#segmentEndOffset}`)
     const truncationCount = this.#truncationCount
     // After a sealed segment the scrub moves to the next one. In the active segment it continues at the same position.
     if (isRead && sealedAtMs !== null) {

@@ -52,7 +52,7 @@ export class LogTrimming {
     const expirableEnd = toOffset(Math.min(highWatermark, keptFrom))
     return core.steps.run(async () => {
       core.assertReadable()
-      const start = this.#isDeleted(highWatermark)
+      const start = this.#hasOnlyDeletedRecords(highWatermark)
         ? core.writtenEndOffset
         : retentionStart(core.segments, core.config, nowMs, expirableEnd, leaderStart)
       const { firstAppendMs } = core.activeSegment
@@ -81,7 +81,7 @@ export class LogTrimming {
   }
 
   /** Whether the files hold only deleted records and control batches. */
-  #isDeleted(highWatermark: Offset): boolean {
+  #hasOnlyDeletedRecords(highWatermark: Offset): boolean {
     const { deletions, segments, writtenEndOffset, logEndOffset, controlRuns } = this.#core
     if (deletions.deletedEnd <= segments[0]!.baseOffset) return false
     const isCommitted = highWatermark === writtenEndOffset && writtenEndOffset === logEndOffset

@@ -31,7 +31,7 @@ export class LogWriter {
   readonly #checkpointer: Checkpointer
   /** The waiting flushes, in ascending order of target offset. */
   #waiters: FlushWaiter[] = []
-  #pumping = false
+  #isWriteLoopRunning = false
   /**
    * Keeps the active file open until it is synced, because errors are reported only to descriptors that were open
    * during the write.
@@ -70,16 +70,16 @@ export class LogWriter {
   /** Starts writing pending batches, unless a write is running or waits for disk space. */
   wake(): void {
     if (this.#syncing) this.#writeDuringSync()
-    if (this.#pumping || this.#core.state.kind !== 'open') return
-    this.#pumping = true
-    void this.#pump()
+    if (this.#isWriteLoopRunning || this.#core.state.kind !== 'open') return
+    this.#isWriteLoopRunning = true
+    void this.#runWriteLoop()
   }
 
   /** Retries a write after the disk was full. Called by a timer and after segments were deleted. */
   probe(): void {
-    if (this.#pumping || this.#core.state.kind !== 'disk-full') return
-    this.#pumping = true
-    void this.#pump()
+    if (this.#isWriteLoopRunning || this.#core.state.kind !== 'disk-full') return
+    this.#isWriteLoopRunning = true
+    void this.#runWriteLoop()
   }
 
   /** Rejects flushes that wait for truncated offsets. */
@@ -136,7 +136,7 @@ export class LogWriter {
     this.#releaseActive()
   }
 
-  async #pump(): Promise<void> {
+  async #runWriteLoop(): Promise<void> {
     const core = this.#core
     try {
       while (this.#hasWork()) await core.steps.run(() => this.#step())
@@ -144,7 +144,7 @@ export class LogWriter {
       // guard() has reported other errors through the log's state.
       if (error instanceof InvariantError) throw error
     } finally {
-      this.#pumping = false
+      this.#isWriteLoopRunning = false
     }
   }
 

@@ -59,7 +59,8 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
   const written = decodeLogCheckpoint(stored)
   const epochFile = await read(LEADER_EPOCH_CHECKPOINT_FILE)
   const epochs = decodeEpochCheckpoint(epochFile)
-  const checkpoint = written ?? (await synthesize(directory, fileSystem, logBases, stored.length > 0 ? null : epochs))
+  const checkpoint =
+    written ?? (await synthesizeCheckpoint(directory, fileSystem, logBases, stored.length > 0 ? null : epochs))
   const recoveryPoint = recovery.points.find((point) => point.generation === written?.generation) ?? null
   // If the checkpoint is corrupt, its generation is unknown, and the newest recovery point is the best estimate of what
   // was durable.
@@ -82,7 +83,7 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
  * @param epochs the entries of the epoch file. Null if that file is unusable or the checkpoint was corrupt, in which
  * case all segments are scanned.
  */
-async function synthesize(
+async function synthesizeCheckpoint(
   directory: string,
   fileSystem: FileSystem,
   logBases: readonly number[],

@@ -20,7 +20,7 @@ export interface RetentionResult {
 }
 
 /** Largest plausible clock skew. Kafka also rejects timestamps further in the future. */
-const AHEAD_MS_MAX = 60 * 60 * 1000
+const CLOCK_SKEW_MS_MAX = 60 * 60 * 1000
 
 /**
  * Returns the effective time of a record for retention and compaction: its timestamp or its arrival time, whichever is
@@ -28,7 +28,7 @@ const AHEAD_MS_MAX = 60 * 60 * 1000
  * far in the future is ignored too, because it is a mistake that would retain the segment too long.
  */
 export function writtenMs(timestamp: number, arrivedMs: number): number {
-  return timestamp > arrivedMs && timestamp - arrivedMs <= AHEAD_MS_MAX ? timestamp : arrivedMs
+  return timestamp > arrivedMs && timestamp - arrivedMs <= CLOCK_SKEW_MS_MAX ? timestamp : arrivedMs
 }
 
 /**

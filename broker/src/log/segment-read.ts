@@ -53,7 +53,7 @@ export class SegmentRead {
   readonly #segment: Segment
   readonly #query: Query
   /** File position after the last whole batch. A write may be in progress beyond it. */
-  readonly #limit: number
+  readonly #segmentSizeBytes: number
   #expectedBaseOffset: number | null = null
   /** File position at which the batches found end. */
   endPosition = 0
@@ -63,7 +63,7 @@ export class SegmentRead {
     this.#file = file
     this.#segment = segment
     this.#query = query
-    this.#limit = segment.sizeBytes
+    this.#segmentSizeBytes = segment.sizeBytes
   }
 
   /** Exclusive end offset of the batches found. */
@@ -78,11 +78,11 @@ export class SegmentRead {
   async run(start: ReadStart): Promise<Buffer | null | 'anchor-mismatch'> {
     const { baseOffset = this.#segment.baseOffset } = start
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
-    const chunkBytes = this.#withSearch(this.#query.enoughBytes)
+    const chunkBytes = this.#withIndexInterval(this.#query.enoughBytes)
     let { position } = start
     let wantBytes = (await this.#readEnd(position)) - position
-    while (position < this.#limit) {
-      const bytes = Math.min(wantBytes, this.#limit - position)
+    while (position < this.#segmentSizeBytes) {
+      const bytes = Math.min(wantBytes, this.#segmentSizeBytes - position)
       const { memory, admission } = this.#query
       if (admission?.admit(memory?.capacityFor(bytes) ?? bytes) === false) return null
       const buffer = memory?.take(bytes) ?? Buffer.allocUnsafe(bytes)
@@ -105,7 +105,7 @@ export class SegmentRead {
   /** The file position at which the first read ends. */
   async #readEnd(position: number): Promise<number> {
     const { maxBytes, enoughBytes } = this.#query
-    const bytesMax = this.#withSearch(maxBytes)
+    const bytesMax = this.#withIndexInterval(maxBytes)
     if (enoughBytes < maxBytes) {
       const next = await this.#segment.offsetIndex.fromPosition(position + enoughBytes)
       if (next !== null && next.position - position <= bytesMax) return next.position
@@ -114,7 +114,7 @@ export class SegmentRead {
   }
 
   /** Adds the bytes that may lie between an index entry and the first requested batch. */
-  #withSearch(bytes: number): number {
+  #withIndexInterval(bytes: number): number {
     return Math.max(bytes, RECORD_BATCH_OVERHEAD_BYTES) + this.#core.config.indexIntervalBytes
   }
 
@@ -151,7 +151,7 @@ export class SegmentRead {
   /** Checks the fields that locate the batch and its neighbours. @returns its last offset. */
   #checkPosition(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
     const filePosition = position + at
-    if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || filePosition + sizeBytes > this.#limit) {
+    if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || filePosition + sizeBytes > this.#segmentSizeBytes) {
       throw this.#corrupt(filePosition, `batch size is ${sizeBytes}`)
     }
     const { baseOffset, lastOffset } = this.#offsetsAt(buffer, at, filePosition)

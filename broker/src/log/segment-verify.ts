@@ -205,14 +205,14 @@ class SegmentCheck {
         batchFault(buffer, at, batchBytes, this.#endOffset, this.#epoch) ??
         this.#synced.epochFault(this.#endOffset, leaderEpochOf(buffer, at))
       isWholeBatch = fault !== null
-      if (fault === null) this.#take(buffer, at, filePosition)
+      if (fault === null) this.#acceptBatch(buffer, at, filePosition)
       return fault
     })
     // A whole but invalid batch is never a write in progress; nothing after it can be checked.
-    if (reason !== null && (isWholeBatch || !this.#isLast)) this.#problem(this.#path, position, reason)
+    if (reason !== null && (isWholeBatch || !this.#isLast)) this.#addProblem(this.#path, position, reason)
     else if (reason !== null) {
       const corruption = await findCorruption(segmentBytes(file, sizeBytes), position, this.#endOffset)
-      if (corruption !== null) this.#problem(this.#path, position, `${reason}; ${corruption.evidence}`)
+      if (corruption !== null) this.#addProblem(this.#path, position, `${reason}; ${corruption.evidence}`)
     }
     this.#checkEnd(position)
     return position
@@ -222,13 +222,13 @@ class SegmentCheck {
   #checkEnd(position: number): void {
     const [end, next, syncedEnd] = [this.#endOffset, this.#nextBaseOffset, this.#synced.endOffset]
     if (next !== null && next !== end) {
-      this.#problem(this.#path, position, `ends at offset ${end}, the next segment begins at ${next}`)
+      this.#addProblem(this.#path, position, `ends at offset ${end}, the next segment begins at ${next}`)
     } else if (next === null && end < syncedEnd) {
-      this.#problem(this.#path, position, `the log ends at offset ${end}; it was synced up to offset ${syncedEnd}`)
+      this.#addProblem(this.#path, position, `the log ends at offset ${end}; it was synced up to offset ${syncedEnd}`)
     }
   }
 
-  #take(buffer: Buffer, at: number, position: number): void {
+  #acceptBatch(buffer: Buffer, at: number, position: number): void {
     const lastOffset = lastOffsetOf(buffer, at)
     const epoch = leaderEpochOf(buffer, at)
     if (epoch > this.#epoch || this.#epochStarts.size === 0) this.#epochStarts.set(this.#endOffset, epoch)
@@ -263,11 +263,11 @@ class SegmentCheck {
     const path = segmentFilePath(this.#directory, this.#baseOffset, kind)
     const bytes = (await readIfExists(this.#fileSystem, path)) ?? Buffer.alloc(0)
     const wholeBytes = bytes.length - (bytes.length % entryBytes)
-    if (wholeBytes < bytes.length && !this.#isLast) this.#problem(path, wholeBytes, 'the last entry is incomplete')
+    if (wholeBytes < bytes.length && !this.#isLast) this.#addProblem(path, wholeBytes, 'the last entry is incomplete')
     let previous = -1
     for (let at = 0; at < wholeBytes; at += entryBytes) {
       const [field, key] = visit(bytes, at)
-      if (key <= previous) this.#problem(path, at, `${field} ${key} follows ${previous}`)
+      if (key <= previous) this.#addProblem(path, at, `${field} ${key} follows ${previous}`)
       previous = key
     }
   }
@@ -276,15 +276,15 @@ class SegmentCheck {
     const name = basename(this.#path)
     for (const [position, lastOffset] of this.#unconfirmedPositions) {
       const reason = `no batch at byte ${position} of ${name} ends at offset ${lastOffset}`
-      this.#problem(segmentFilePath(this.#directory, this.#baseOffset, 'index'), 0, reason)
+      this.#addProblem(segmentFilePath(this.#directory, this.#baseOffset, 'index'), 0, reason)
     }
     for (const [lastOffset, timestamp] of this.#unconfirmedTimestamps) {
       const reason = `no batch of ${name} ends at offset ${lastOffset} with timestamp ${timestamp}`
-      this.#problem(segmentFilePath(this.#directory, this.#baseOffset, 'timeindex'), 0, reason)
+      this.#addProblem(segmentFilePath(this.#directory, this.#baseOffset, 'timeindex'), 0, reason)
     }
   }
 
-  #problem(path: string, position: number, reason: string): void {
+  #addProblem(path: string, position: number, reason: string): void {
     this.#problems.push({ path, position, reason })
   }
 }

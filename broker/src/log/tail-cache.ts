@@ -17,7 +17,7 @@ import { lowerBound } from './lower-bound.ts'
 /** Number of free slots at the front of an array at which it is compacted. */
 const COMPACT_SLOT_COUNT = 1024
 /** Maximum number of pending batches that one call of `trim` skips before it gives up. */
-const PENDING_SEEN_MAX = 64
+const PENDING_SKIPPED_MAX = 64
 /** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.deferEviction}. */
 const DEFERRED_EVICTION_COUNT = 64
 
@@ -29,7 +29,7 @@ export class TailCacheBudget {
   #owners: TailCache[] = []
   #head = 0
   /** Approximate number of `#owners` entries whose batch has already been dropped. */
-  #surplusCount = 0
+  #staleOwnerCount = 0
 
   /** @param bytesMax default 32 MiB; pending batches count but are never evicted. */
   constructor(bytesMax: number = 32 * 1024 * 1024) {
@@ -47,14 +47,15 @@ export class TailCacheBudget {
 
   subtract(sizeBytes: number, count: number): void {
     this.#sizeBytes -= sizeBytes
-    this.#surplusCount += count
-    if (this.#surplusCount >= COMPACT_SLOT_COUNT && this.#surplusCount * 2 > this.#owners.length) this.#dropSurplus()
+    this.#staleOwnerCount += count
+    if (this.#staleOwnerCount >= COMPACT_SLOT_COUNT && this.#staleOwnerCount * 2 > this.#owners.length)
+      this.#dropStaleOwners()
   }
 
   /** Evicts the oldest batches beyond the limit; a log whose oldest batch is pending moves to the back. */
   trim(bytesMax: number = this.#bytesMax): void {
     let pendingSeen = 0
-    while (this.#sizeBytes > bytesMax && this.#head < this.#owners.length && pendingSeen < PENDING_SEEN_MAX) {
+    while (this.#sizeBytes > bytesMax && this.#head < this.#owners.length && pendingSeen < PENDING_SKIPPED_MAX) {
       const owner = this.#owners[this.#head++]!
       const evictedBytes = owner.evictOldest()
       if (evictedBytes === null) {
@@ -70,7 +71,7 @@ export class TailCacheBudget {
   }
 
   /** Removes the `#owners` entries whose batch has already been dropped. */
-  #dropSurplus(): void {
+  #dropStaleOwners(): void {
     const left = new Map<TailCache, number>()
     const kept: TailCache[] = []
     for (let index = this.#owners.length - 1; index >= this.#head; index--) {
@@ -81,7 +82,7 @@ export class TailCacheBudget {
     }
     this.#owners = kept.reverse()
     this.#head = 0
-    this.#surplusCount = 0
+    this.#staleOwnerCount = 0
   }
 }
 
@@ -131,7 +132,7 @@ export class TailCache {
   evictOldest(): number | null {
     if (this.#head === this.#batches.length) return 0
     if (this.#head === this.#writtenEnd) return null
-    const sizeBytes = released(this.#batches[this.#head]!)
+    const sizeBytes = releaseBatch(this.#batches[this.#head]!)
     this.#batches[this.#head] = EMPTY
     this.#head++
     if (this.#head >= COMPACT_SLOT_COUNT && this.#head * 2 > this.#batches.length) {
@@ -185,7 +186,7 @@ export class TailCache {
   #dropFirst(end: number): void {
     const count = end - this.#head
     let sizeBytes = 0
-    for (let index = this.#head; index < end; index++) sizeBytes += released(this.#batches[index]!)
+    for (let index = this.#head; index < end; index++) sizeBytes += releaseBatch(this.#batches[index]!)
     // Modified in place, because a discarded array in the old generation would retain its batches until a full GC.
     if (end === this.#batches.length) this.#batches.length = 0
     else this.#batches.splice(0, end)
@@ -224,7 +225,7 @@ export class TailCache {
 const EMPTY = Buffer.alloc(0)
 
 /** Releases the batch's memory. @returns its length before the release. */
-function released(batch: Buffer): number {
+function releaseBatch(batch: Buffer): number {
   const { length } = batch
   releaseMemory(batch)
   return length

@@ -133,28 +133,28 @@ export class SecurityDraft {
     switch (record.type) {
       case 'credential-set': {
         const { type: _, ...credential } = record
-        this.#change('credentials').set(credentialKey(credential), credential)
+        this.#mutableMap('credentials').set(credentialKey(credential), credential)
         return
       }
       case 'credential-removed':
-        remove(this.#change('credentials'), credentialKey(record))
+        remove(this.#mutableMap('credentials'), credentialKey(record))
         return
       case 'acl-added': {
         const { type: _, ...acl } = record
         invariant(!this.#image.acls.has(acl.id), () => `ACL ${acl.id} is added twice`)
-        this.#change('acls').set(acl.id, acl)
+        this.#mutableMap('acls').set(acl.id, acl)
         return
       }
       case 'acl-removed':
-        remove(this.#change('acls'), record.id)
+        remove(this.#mutableMap('acls'), record.id)
         return
       case 'quota-set': {
         const { type: _, ...quota } = record
-        this.#change('quotas').set(quotaKey(quota), quota)
+        this.#mutableMap('quotas').set(quotaKey(quota), quota)
         return
       }
       case 'quota-removed':
-        remove(this.#change('quotas'), quotaKey(record))
+        remove(this.#mutableMap('quotas'), quotaKey(record))
         return
       case 'secret-made':
         invariant(this.#image.secret === null, 'the cluster secret is created only once')
@@ -162,7 +162,7 @@ export class SecurityDraft {
     }
   }
 
-  #change<Name extends keyof Entries>(name: Name): Map<string, Entries[Name]> {
+  #mutableMap<Name extends keyof Entries>(name: Name): Map<string, Entries[Name]> {
     const map = this.#image[name] as ReadonlyMap<string, Entries[Name]>
     if (this.#copied.has(name)) return map as Map<string, Entries[Name]>
     const copy = new Map(map)

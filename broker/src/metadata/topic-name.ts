@@ -42,7 +42,7 @@ export function topicNameFeatures(name: string): readonly Feature[] {
 }
 
 /** Returns the error for a client operation that is not allowed on an internal topic. */
-export function internalTopic(name: string): StratalogError {
+export function internalTopicError(name: string): StratalogError {
   return new StratalogError('INVALID_TOPIC', `${name} is internal: the name is reserved for the brokers`, {
     topic: name,
   })

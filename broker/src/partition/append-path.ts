@@ -47,7 +47,7 @@ export class AppendPath implements Tickable {
    * Preserves the order of batches that are validated asynchronously. Batches from trusted encoders have their own
    * queue, because they come from other clients.
    */
-  readonly #checked = { trusted: new OrderedResults(), foreign: new OrderedResults() }
+  readonly #validationOrder = { trusted: new OrderedResults(), foreign: new OrderedResults() }
   readonly #election: ElectionWait<WaitingBatch>
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
@@ -106,7 +106,7 @@ export class AppendPath implements Tickable {
    */
   onElected(): void {
     const { producers, errors } = this.#parts
-    const { trusted, foreign } = this.#checked
+    const { trusted, foreign } = this.#validationOrder
     if (errors.final !== null || producers.isBeingRebuilt || !trusted.isIdle || !foreign.isIdle) return
     if (this.#config.recordCountMax >= 0) return
     this.#election.offer(({ batch, checked, options, done }) => {
@@ -119,7 +119,7 @@ export class AppendPath implements Tickable {
   }
 
   #appendInOrder(batch: Buffer, checked: BatchCheck, options: ProduceOptions, done: ProduceCallback): void {
-    const order = this.#checked[options.isEncoderTrusted === true ? 'trusted' : 'foreign']
+    const order = this.#validationOrder[options.isEncoderTrusted === true ? 'trusted' : 'foreign']
     order.deliver<CheckedBatch | RecompressedBatch>(checked, (result) => {
       if (!(result instanceof RecompressedBatch)) this.#appendOrReject(batch, result, options, done)
       else {

@@ -113,13 +113,13 @@ function checkRecords(candidate: Candidate): CheckedBatch | Promise<CheckedBatch
       return isStratalogError(records) ? records : header
     })
   }
-  if (passesSkim(candidate)) return header
+  if (passesQuickCheck(candidate)) return header
   const check = new RecordCheck(decodeBatchSync(batch), limits)
   if (check.run(RECORDS_PER_STEP_MAX)) return conclude(candidate, check) ?? header
-  return finish(check).then(() => conclude(candidate, check) ?? header)
+  return finishCheck(check).then(() => conclude(candidate, check) ?? header)
 }
 
-function passesSkim({ batch, header, limits }: Candidate): boolean {
+function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
   const { recordCount, maxTimestamp } = header
   if (recordCount > RECORDS_PER_STEP_MAX || limits.earliestMs > 0 || maxTimestamp > limits.latestMs) return false
   return skimRecords(batch, header, limits.needsKeys) === maxTimestamp
@@ -132,7 +132,7 @@ async function readChecked(candidate: Candidate): Promise<Buffer | StratalogErro
   try {
     const reader = isCompressed ? await decodeClientBatch(batch) : decodeBatchSync(batch)
     const check = new RecordCheck(reader, limits)
-    await finish(check)
+    await finishCheck(check)
     return conclude(candidate, check) ?? (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
   } catch (error) {
     if (!(error instanceof CorruptMessageError)) return toRejection(error, target)
@@ -142,7 +142,7 @@ async function readChecked(candidate: Candidate): Promise<Buffer | StratalogErro
 }
 
 /** Validates the remaining records, yielding to the event loop between steps. */
-async function finish(check: RecordCheck): Promise<void> {
+async function finishCheck(check: RecordCheck): Promise<void> {
   while (!check.run(RECORDS_PER_STEP_MAX)) await new Promise((resolve) => setImmediate(resolve))
 }
 

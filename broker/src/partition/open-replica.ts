@@ -12,7 +12,7 @@ import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
 import { claimDirectory, claimReplica } from './replica-directory.ts'
 
-const MAY_LACK_RECORDS =
+const MAY_LACK_RECORDS_WARNING =
   'the host lost power before acknowledged records were synced; this replica must catch up before its vote counts'
 
 /** Receives the events of a log. */
@@ -79,7 +79,7 @@ export async function openReplica<T extends LogEventHandler>(
       acksBeforeSync: spec.config.flushPolicy === 'replicated',
       mustStore: failed !== null,
     })
-    if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS)
+    if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS_WARNING)
     const opened = make(log, state, producers)
     events.forwardTo(opened, state)
     return opened

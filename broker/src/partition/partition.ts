@@ -82,7 +82,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   /** Term in which the waiting batches were proposed. */
   #leaderTerm = 0
   /** {@link committedEnd} when the listeners were last called. */
-  #announcedEnd = 0
+  #lastNotifiedEnd = 0
 
   private constructor(
     spec: PartitionSpec,
@@ -468,7 +468,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#group.flushed()
     this.#deletion.onCommitted()
     // With `flush.policy=replicated`, the committed end of this replica can advance at a flush, after the commit.
-    if (this.committedEnd > this.#announcedEnd) this.#notify()
+    if (this.committedEnd > this.#lastNotifiedEnd) this.#notify()
   }
 
   onLogState(state: LogState): void {
@@ -501,7 +501,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   #notify(): void {
-    this.#announcedEnd = this.committedEnd
+    this.#lastNotifiedEnd = this.committedEnd
     this.#context.onAdvance?.(this)
     this.#listeners.notify()
   }

@@ -26,7 +26,7 @@ export class ProducerStateUpdater implements DerivedState {
   /** Oldest first. */
   #truncations: PendingTruncation[] = []
   /** Batches appended since the oldest pending truncation was reported. */
-  #waiting: BatchHeader[] = []
+  #bufferedHeaders: BatchHeader[] = []
 
   constructor(producerCountMax: number, clock: Pick<Clock, 'nowMs'>) {
     this.state = new ProducerState(producerCountMax)
@@ -52,21 +52,21 @@ export class ProducerStateUpdater implements DerivedState {
   /** Ignores batches that this broker proposed: the append path has added them. */
   onAppended({ end, data }: Entry<Buffer>): void {
     if (data === null) return
-    if (this.#truncations.length > 0) this.#waiting.push(readBatchHeader(data, 0))
+    if (this.#truncations.length > 0) this.#bufferedHeaders.push(readBatchHeader(data, 0))
     else if (end > this.state.endOffset) this.#update(readBatchHeader(data, 0))
   }
 
   onTruncated(endOffset: number): void {
     this.#truncations.push({ resetTo: null })
     this.state.isBeingRebuilt = true
-    this.#waiting = this.#waiting.filter(({ lastOffset }) => lastOffset < endOffset)
+    this.#bufferedHeaders = this.#bufferedHeaders.filter(({ lastOffset }) => lastOffset < endOffset)
     this.state.truncateTo(endOffset)
   }
 
   onReset(startOffset: number): void {
     this.#truncations.push({ resetTo: startOffset })
     this.state.isBeingRebuilt = true
-    this.#waiting = []
+    this.#bufferedHeaders = []
   }
 
   /** The oldest pending truncation is done, and the state rebuilt from the log. */
@@ -74,7 +74,7 @@ export class ProducerStateUpdater implements DerivedState {
     const done = this.#truncations.shift()
     if (done !== undefined && done.resetTo !== null) this.state.resetTo(done.resetTo)
     if (this.#truncations.length > 0) return
-    for (const header of this.#waiting.splice(0)) this.#update(header)
+    for (const header of this.#bufferedHeaders.splice(0)) this.#update(header)
     this.state.isBeingRebuilt = false
   }
 

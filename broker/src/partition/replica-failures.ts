@@ -24,13 +24,13 @@ export class ReplicaFailures {
   readonly #parts: ReplicaParts
   readonly #listener: FailureListener
   #reportedNodes: readonly NodeId[] = NONE
-  #hasStale: boolean
+  #mayHaveStaleDirectories: boolean
 
   constructor(spec: PartitionSpec, parts: ReplicaParts, listener: FailureListener) {
     this.#spec = spec
     this.#parts = parts
     this.#listener = listener
-    this.#hasStale = spec.generation > 0
+    this.#mayHaveStaleDirectories = spec.generation > 0
   }
 
   /** The state needed to reopen the replica after a failure of the disk or the store; null in all other cases. */
@@ -88,8 +88,8 @@ export class ReplicaFailures {
    * longer needed.
    */
   removeStale(): void {
-    if (!this.#hasStale) return
-    this.#hasStale = false
+    if (!this.#mayHaveStaleDirectories) return
+    this.#mayHaveStaleDirectories = false
     const { topic, partition, directory } = this.#spec
     const { fileSystem, logger } = this.#parts.context
     removeStaleReplicas(fileSystem, directory).catch((error: unknown) => {

@@ -155,12 +155,12 @@ function frameOf(header: Header, payload: Buffer): PeerFrame | null {
   }
   if (response) return { kind: 'answer', id: response.id ?? 0, body: payload }
   if (news) return { kind: 'announcement', announcement: news.kind ?? '', body: payload }
-  const frame = bareFrameOf(header)
+  const frame = payloadlessFrameOf(header)
   wellFormed(frame === null || payload.length === 0, () => `unexpected payload of ${payload.length} bytes`)
   return frame
 }
 
-function bareFrameOf({ hello, refusal, ping, pong }: Header): PeerFrame | null {
+function payloadlessFrameOf({ hello, refusal, ping, pong }: Header): PeerFrame | null {
   if (ping) return { kind: 'ping' }
   if (pong) return { kind: 'pong' }
   if (hello) return { kind: 'hello', hello: helloOf(hello) }

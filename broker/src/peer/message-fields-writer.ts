@@ -8,14 +8,14 @@ const Type: typeof stratalog.v1.RaftMessageType = stratalog.v1.RaftMessageType
 /** All fields except the Raft group and the size of the payload. */
 export function fieldsOf(message: Message<Buffer>): Fields {
   // Assign instead of spreading, because this runs for every heartbeat of every group.
-  const fields = ownFieldsOf(message)
+  const fields = typeSpecificFieldsOf(message)
   fields.from = message.from
   fields.to = message.to
   fields.term = message.term
   return fields
 }
 
-function ownFieldsOf(message: Message<Buffer>): Fields {
+function typeSpecificFieldsOf(message: Message<Buffer>): Fields {
   switch (message.type) {
     case 'append': {
       const { prev, prevTerm: positionTerm, commit, recovery } = message
@@ -49,11 +49,11 @@ function ownFieldsOf(message: Message<Buffer>): Fields {
       return { type: Type.RAFT_MESSAGE_TYPE_SNAPSHOT, snapshot, hasPayload: message.snapshot.data !== null }
     }
     default:
-      return rarerFieldsOf(message)
+      return infrequentFieldsOf(message)
   }
 }
 
-type Rarer = Extract<
+type InfrequentMessage = Extract<
   Message<Buffer>,
   {
     type:
@@ -67,7 +67,7 @@ type Rarer = Extract<
   }
 >
 
-function rarerFieldsOf(message: Rarer): Fields {
+function infrequentFieldsOf(message: InfrequentMessage): Fields {
   switch (message.type) {
     case 'vote-request':
     case 'pre-vote-request': {

@@ -56,11 +56,11 @@ export function messageOf(fields: RaftFields, group: string, bytes: Buffer, entr
     }
     default:
       wellFormed(bytes.length === 0, () => `a message of type ${fields.type} has a payload`)
-      return bareMessageOf(fields, envelope)
+      return payloadlessMessageOf(fields, envelope)
   }
 }
 
-function bareMessageOf(fields: RaftFields, envelope: Envelope): Message<Buffer> {
+function payloadlessMessageOf(fields: RaftFields, envelope: Envelope): Message<Buffer> {
   const { type, flag } = fields
   switch (type) {
     case Type.RAFT_MESSAGE_TYPE_APPEND_ACCEPTED:

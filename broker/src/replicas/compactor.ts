@@ -65,7 +65,7 @@ export class Compactor {
     while (!this.#stopped) {
       // Prepare inside the loop, because busy partitions can keep it running indefinitely.
       if (clock.monotonicMs() - preparedAtMs >= current(backoffMs)) {
-        await this.#prepare()
+        await this.#extendCompactableRanges()
         preparedAtMs = clock.monotonicMs()
       }
       const candidates = this.#candidates()
@@ -76,7 +76,7 @@ export class Compactor {
   }
 
   /** Extends the part of each log that may be compacted. */
-  async #prepare(): Promise<void> {
+  async #extendCompactableRanges(): Promise<void> {
     const { partitions, finishedEnd, hasRoom, logger } = this.#options
     for (const replica of [...partitions()]) {
       if (this.#stopped) return

@@ -31,15 +31,15 @@ export class ReopenSchedule {
     // If the clock was set back, an attempt may be due further ahead than the maximum delay.
     const isValid = next !== undefined && nowMs - next.dueMs < RESET_AFTER_MS && next.dueMs - nowMs <= DELAY_MS_MAX
     if (!isValid) {
-      this.#set(replica, 0, nowMs)
+      this.#scheduleAttempt(replica, 0, nowMs)
       return false
     }
     if (nowMs < next.dueMs) return false
-    this.#set(replica, next.count + 1, nowMs)
+    this.#scheduleAttempt(replica, next.count + 1, nowMs)
     return true
   }
 
-  #set(replica: string, count: number, nowMs: number): void {
+  #scheduleAttempt(replica: string, count: number, nowMs: number): void {
     const delayMs = Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** count) * (1 - this.#random() / 2)
     this.#attempts.set(replica, { count, dueMs: nowMs + delayMs })
   }

@@ -10,7 +10,7 @@ import { type CleanUpContext, cleanUpReplica, cleanUpTopic, loadDeletedTopics } 
 import { replicaOn } from './own-replica.ts'
 import type { TopicAssignment } from './topic-assignment.ts'
 
-export const NOT_REMOVED = 'directories of a deleted topic could not be removed yet'
+export const NOT_REMOVED_WARNING = 'directories of a deleted topic could not be removed yet'
 
 export interface ReplicaCleanupOptions {
   /** `<data>/topics`. */
@@ -87,7 +87,9 @@ async function removeUnassigned(
     for (let partition = 0; partition < partitionCount; partition++) {
       if (held.has(partition) || !stored.has(raftGroupKey(topicId, partition))) continue
       const name = { topic, topicId, partition }
-      await logOnFailure(options.context.logger, name, NOT_REMOVED, () => cleanUpReplica(name, cleanUpContext(options)))
+      await logOnFailure(options.context.logger, name, NOT_REMOVED_WARNING, () =>
+        cleanUpReplica(name, cleanUpContext(options)),
+      )
     }
   }
 }
@@ -98,7 +100,7 @@ async function removeLeftovers(options: ReplicaCleanupOptions): Promise<void> {
   const { fileSystem } = context
   for (const name of await namesIn(fileSystem, topicsDirectory)) {
     if (!isDeletedDirectory(name)) continue
-    await logOnFailure(options.context.logger, { topic: name }, NOT_REMOVED, () =>
+    await logOnFailure(options.context.logger, { topic: name }, NOT_REMOVED_WARNING, () =>
       fileSystem.removeDirectory(join(topicsDirectory, name)),
     )
   }

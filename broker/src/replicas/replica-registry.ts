@@ -24,7 +24,7 @@ import {
   cleanUpContext,
   finishDeletions,
   logOnFailure,
-  NOT_REMOVED,
+  NOT_REMOVED_WARNING,
   reportStrayDirectories,
 } from './replica-cleanup.ts'
 import { type ClosedReplica, canBeReopened, openAssignedReplica } from './replica-opener.ts'
@@ -39,18 +39,18 @@ const OPENING_COUNT_MAX = 16
 const OPENING_COUNT_PER_TOPIC_MAX = 12
 
 /** Limit on concurrent opens of partitions that were never written, which need no disk I/O. */
-const OPENING_NEW_COUNT_MAX = 50
+const OPENING_UNWRITTEN_COUNT_MAX = 50
 
 /**
  * If more partitions than this were never written, startup defers opening them. Opening this many takes about a second,
  * in which active partitions could already be served.
  */
-const NEW_AT_START_MAX = 1000
+const UNWRITTEN_AT_START_MAX = 1000
 
 /** Minimum number of new replicas for which one directory listing is used instead of checking each directory. */
 const LISTED_COUNT_MIN = 50
 
-const NOT_CLOSED = 'the partition was not closed cleanly'
+const NOT_CLOSED_WARNING = 'the partition was not closed cleanly'
 
 export interface PartitionProblem {
   readonly topic: string
@@ -162,7 +162,7 @@ export class ReplicaRegistry {
     const { topicsDirectory, context } = this.#options
     await context.fileSystem.makeDirectory(topicsDirectory)
     await finishDeletions(assignments, this.#options)
-    const deferredTopicIds = await this.#openAll(assignments, NEW_AT_START_MAX)
+    const deferredTopicIds = await this.#openAll(assignments, UNWRITTEN_AT_START_MAX)
     this.#strayDirectories = await reportStrayDirectories(assignments, this.#options)
     return deferredTopicIds
   }
@@ -184,12 +184,14 @@ export class ReplicaRegistry {
       topic: deleted.topic,
     })
     const open = [...entry.replicasByPartition.values()].filter((replica) => replica instanceof Partition)
-    await Promise.all(open.map((partition) => this.#attempt(deleted, NOT_REMOVED, () => partition.stop(reason))))
+    await Promise.all(
+      open.map((partition) => this.#attempt(deleted, NOT_REMOVED_WARNING, () => partition.stop(reason))),
+    )
     await runBounded(open, OPENING_COUNT_MAX, (partition) =>
-      this.#attempt(deleted, NOT_REMOVED, () => partition.delete(reason)),
+      this.#attempt(deleted, NOT_REMOVED_WARNING, () => partition.delete(reason)),
     )
     this.#options.committedOffsets?.removed(deleted.topic, new Set(entry.replicasByPartition.keys()))
-    await this.#attempt(deleted, NOT_REMOVED, () => cleanUpTopic(deleted, cleanUpContext(this.#options)))
+    await this.#attempt(deleted, NOT_REMOVED_WARNING, () => cleanUpTopic(deleted, cleanUpContext(this.#options)))
   }
 
   /**
@@ -235,9 +237,9 @@ export class ReplicaRegistry {
     this.#listeners.notify()
     const reason = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })
     const name = { topic, topicId, partition }
-    if (replica instanceof Partition) await this.#attempt(name, NOT_REMOVED, () => replica.delete(reason))
+    if (replica instanceof Partition) await this.#attempt(name, NOT_REMOVED_WARNING, () => replica.delete(reason))
     this.#options.committedOffsets?.removed(topic, new Set([partition]))
-    await this.#attempt(name, NOT_REMOVED, () => cleanUpReplica(name, cleanUpContext(this.#options)))
+    await this.#attempt(name, NOT_REMOVED_WARNING, () => cleanUpReplica(name, cleanUpContext(this.#options)))
   }
 
   /** Closes an abandoned replica and opens the next generation. */
@@ -265,7 +267,9 @@ export class ReplicaRegistry {
   stop(): Promise<void> {
     const reason = new StratalogError('SHUTTING_DOWN')
     return this.#changes.runExclusive(async () => {
-      await Promise.all(Array.from(this.all(), (each) => this.#attempt(each, NOT_CLOSED, () => each.stop(reason))))
+      await Promise.all(
+        Array.from(this.all(), (each) => this.#attempt(each, NOT_CLOSED_WARNING, () => each.stop(reason))),
+      )
     })
   }
 
@@ -274,7 +278,7 @@ export class ReplicaRegistry {
     const reason = new StratalogError('SHUTTING_DOWN')
     return this.#changes.runExclusive(async () => {
       await runBounded([...this.all()], OPENING_COUNT_MAX, async (partition) => {
-        await this.#attempt(partition, NOT_CLOSED, () => partition.close(reason))
+        await this.#attempt(partition, NOT_CLOSED_WARNING, () => partition.close(reason))
         this.#options.committedOffsets?.closed(partition)
       })
       this.#topics.clear()
@@ -351,8 +355,8 @@ export class ReplicaRegistry {
       unwritten.size < LISTED_COUNT_MIN ? null : new Set(await namesIn(context.fileSystem, topicsDirectory))
     const unopened = [...unwritten]
     while (unopened.length > 0) {
-      const chunk = unopened.splice(0, OPENING_NEW_COUNT_MAX)
-      await runBounded(chunk, OPENING_NEW_COUNT_MAX, (replica) => this.#openPending(replica, directories))
+      const chunk = unopened.splice(0, OPENING_UNWRITTEN_COUNT_MAX)
+      await runBounded(chunk, OPENING_UNWRITTEN_COUNT_MAX, (replica) => this.#openPending(replica, directories))
       // Yield to the event loop. These opens do no I/O, so they could block it until other brokers consider this broker
       // dead.
       if (unopened.length > 0) await sleepOn(context.ticks.clock, 0)

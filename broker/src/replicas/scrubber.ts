@@ -37,7 +37,7 @@ export class Scrubber {
   readonly #options: ScrubberOptions
   readonly #schedule: ScrubSchedule<ScrubbedReplica>
   #buffer: Buffer | null = null
-  #check: { readonly replica: ScrubbedReplica; next: ScrubCursor | null } | null = null
+  #currentCheck: { readonly replica: ScrubbedReplica; next: ScrubCursor | null } | null = null
   #cancel: (() => void) | null = null
   #running: Promise<void> = Promise.resolve()
   #stopped = false
@@ -72,12 +72,12 @@ export class Scrubber {
     while (!this.#stopped && current(isOn)) {
       const { delayMs } = rate
       if (delayMs > 0) return delayMs
-      if (this.#check === null) {
+      if (this.#currentCheck === null) {
         const replica = this.#schedule.next(replicas(), clock.nowMs())
         if (replica === null) break
-        this.#check = { replica, next: null }
+        this.#currentCheck = { replica, next: null }
       }
-      await this.#step(this.#check)
+      await this.#step(this.#currentCheck)
     }
     // No memory is held between checks.
     this.#buffer = null
@@ -92,6 +92,6 @@ export class Scrubber {
     pass.next = next
     if (next !== null) return
     this.#schedule.ended(pass.replica, clock.nowMs())
-    this.#check = null
+    this.#currentCheck = null
   }
 }

@@ -41,7 +41,7 @@ export class ElectionLimiter {
       return true
     }
     const hasFailed = this.#candidates.delete(group)
-    if (hasFailed) this.#fill()
+    if (hasFailed) this.#startWaitingElections()
     this.#waiting.add(group)
     return false
   }
@@ -49,10 +49,10 @@ export class ElectionLimiter {
   /** Frees the group's slot once its election is decided or abandoned. */
   leave(group: Candidate): void {
     this.#waiting.delete(group)
-    if (this.#candidates.delete(group)) this.#fill()
+    if (this.#candidates.delete(group)) this.#startWaitingElections()
   }
 
-  #fill(): void {
+  #startWaitingElections(): void {
     for (const next of this.#waiting) {
       if (this.#candidates.size >= ELECTION_COUNT_MAX || this.#stall.stalledBy !== null) return
       this.#waiting.delete(next)

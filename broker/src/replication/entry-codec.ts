@@ -44,7 +44,7 @@ export function stampEntry(batch: Buffer, entry: { readonly base: Position; read
   stampBatch(batch, 0, endOffsetAt(entry.base), leaderEpochOfTerm(entry.term))
 }
 
-interface BatchMaker {
+interface ProposingNode {
   readonly nodeId: NodeId
   /** The current configuration, against which a change is proposed. */
   readonly members: ConfState
@@ -52,20 +52,20 @@ interface BatchMaker {
 
 /** Provides the batch of each entry. Entries that Raft creates on the leader have none, so it is encoded here. */
 export class EntryBatches {
-  readonly #node: BatchMaker
+  readonly #node: ProposingNode
   /**
    * The batches encoded for Raft's own entries; created lazily. The key is the entry object, because entries are shared
    * by reference until they are read back from the log.
    */
-  #made: WeakMap<Entry<Buffer>, Buffer> | null = null
+  #encodedBatches: WeakMap<Entry<Buffer>, Buffer> | null = null
 
-  constructor(node: BatchMaker) {
+  constructor(node: ProposingNode) {
     this.#node = node
   }
 
   /** Returns the entry's batch, stamped with offset and term. */
   of(entry: Entry<Buffer>): Buffer {
-    const batch = entry.data ?? this.#made?.get(entry) ?? this.#make(entry)
+    const batch = entry.data ?? this.#encodedBatches?.get(entry) ?? this.#encodeBatch(entry)
     invariant(baseOffsetOf(batch, 0) === entry.base, 'a batch is stamped with the offset of its entry')
     invariant(lastOffsetOf(batch, 0) + 1 === entry.end, 'a batch covers the offsets of its entry')
     return batch
@@ -78,12 +78,12 @@ export class EntryBatches {
     return { ...message, entries }
   }
 
-  #make(entry: Entry<Buffer>): Buffer {
+  #encodeBatch(entry: Entry<Buffer>): Buffer {
     invariant(entry.kind !== 'data', 'a data entry has a batch')
     const batch = entry.kind === 'leader' ? leaderBatch(this.#node) : votersBatch(this.#node.members, entry.change)
     stampEntry(batch, entry)
-    this.#made ??= new WeakMap()
-    this.#made.set(entry, batch)
+    this.#encodedBatches ??= new WeakMap()
+    this.#encodedBatches.set(entry, batch)
     return batch
   }
 }
@@ -97,7 +97,7 @@ let lastLeaderBatch: { readonly key: string; readonly batch: Buffer } | null = n
 /**
  * Encodes a leader-change batch. Control batches have no timestamp, so that retention and searches by time ignore them.
  */
-function leaderBatch({ nodeId: leaderId, members: { voters, votersOutgoing } }: BatchMaker): Buffer {
+function leaderBatch({ nodeId: leaderId, members: { voters, votersOutgoing } }: ProposingNode): Buffer {
   const key = `${leaderId} of ${voters} and ${votersOutgoing}`
   if (lastLeaderBatch?.key !== key) {
     const voterIds = [...new Set([...voters, ...votersOutgoing])]

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { StoreError } from '../storage/key-value-store.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock, turn } from '../testing/manual-clock.ts'
-import { FLUSHED_MARK_INTERVAL_MS, FlushedEndRecorder } from './flushed-end-recorder.ts'
+import { FLUSHED_END_INTERVAL_MS, FlushedEndRecorder } from './flushed-end-recorder.ts'
 import { RaftGroupStateStore } from './raft-group-state-store.ts'
 
 const MEMBERS = {
@@ -40,10 +40,10 @@ test('groups share a synced batch, rotate if there are very many, and cause no w
     marks.advanced(group)
     marks.advanced(group)
   }
-  await clock.advance(FLUSHED_MARK_INTERVAL_MS, turn)
+  await clock.advance(FLUSHED_END_INTERVAL_MS, turn)
   assert.equal(disk.syncCount, 1)
   assert.deepEqual([store.get('raft/t-199')?.flushedEnd, store.get('raft/t-200')], [7, null])
-  await clock.advance(4 * FLUSHED_MARK_INTERVAL_MS, turn)
+  await clock.advance(4 * FLUSHED_END_INTERVAL_MS, turn)
   assert.equal(disk.syncCount, 5)
   assert.equal(store.get('raft/t-999')?.flushedEnd, 7)
   await clock.advance(60_000, turn)
@@ -78,7 +78,7 @@ test('nothing is stored while the store is stalled, and all afterwards', async (
   assert.equal(count, 0)
   assert.equal(clock.timerCount, 1)
   rows.stalledBy = null
-  await clock.advance(FLUSHED_MARK_INTERVAL_MS, turn)
+  await clock.advance(FLUSHED_END_INTERVAL_MS, turn)
   assert.equal(count, 1)
   assert.equal(clock.timerCount, 0)
 })

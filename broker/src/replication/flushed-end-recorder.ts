@@ -18,7 +18,7 @@ export interface RecordedGroup {
 }
 
 /** Interval between two rounds of writes, in ms. */
-export const FLUSHED_MARK_INTERVAL_MS = 1000
+export const FLUSHED_END_INTERVAL_MS = 1000
 /** Limit on logs per round, because each row costs as much CPU time as a small batch. */
 const STORED_COUNT_MAX = 200
 
@@ -51,7 +51,7 @@ export class FlushedEndRecorder {
   }
 
   #schedule(): void {
-    this.#cancel ??= this.#clock.schedule(FLUSHED_MARK_INTERVAL_MS, () => this.#store())
+    this.#cancel ??= this.#clock.schedule(FLUSHED_END_INTERVAL_MS, () => this.#store())
   }
 
   #store(): void {

@@ -142,7 +142,7 @@ export class LogFollower {
   async pauseFor(task: () => Promise<void>): Promise<void> {
     while (this.#running !== null) await this.#running
     const done = Promise.resolve().then(task)
-    this.#running = done.catch(() => undefined).then(() => this.#onPauseEnd())
+    this.#running = done.catch(() => undefined).then(() => this.#onTaskEnd())
     await done
   }
 
@@ -188,11 +188,11 @@ export class LogFollower {
     else if (this.#isBehind) {
       this.#running = this.#catchUp()
         .catch((error: unknown) => this.fail(error))
-        .then(() => this.#onPauseEnd())
+        .then(() => this.#onTaskEnd())
     }
   }
 
-  #onPauseEnd(): void {
+  #onTaskEnd(): void {
     this.#running = null
     if (!this.#hasChanged) return
     this.#hasChanged = false

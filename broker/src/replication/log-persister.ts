@@ -44,7 +44,7 @@ const FLUSH_BYTES = 256 * 1024
 /** Limit on appended but unflushed bytes. It allows a few write groups, so that the disk never idles. */
 const UNFLUSHED_BYTES_MAX = 16 * 1024 * 1024
 
-interface Queued {
+interface QueuedRequest {
   readonly request: PersistRequest<Buffer>
   readonly sizeBytes: number
   /** Whether the request must be flushed alone. */
@@ -56,7 +56,7 @@ export class LogPersister {
   readonly #state: RaftGroupState
   readonly #batches: EntryBatches
   readonly #node: PersistedNode
-  readonly #queued: Queued[] = []
+  readonly #queued: QueuedRequest[] = []
   #queuedBytes = 0
   #flushCount = 0
   #unflushedBytes = 0
@@ -68,14 +68,14 @@ export class LogPersister {
   #closed = false
   #onDiskFull: (() => void) | null = null
   /** Hard state of the last request that was started. */
-  #latest: HardState | null
+  #latestHardState: HardState | null
 
   constructor({ log, state, batches, node }: LogPersisterOptions) {
     this.#log = log
     this.#state = state
     this.#batches = batches
     this.#node = node
-    this.#latest = state.row.hardState
+    this.#latestHardState = state.row.hardState
   }
 
   /** The log takes ownership of the entries. */
@@ -267,9 +267,9 @@ export class LogPersister {
   }
 
   #hardStateOf(requests: readonly PersistRequest<Buffer>[]): { readonly hardState: HardState } | null {
-    for (const { hardState } of requests) this.#latest = hardState ?? this.#latest
+    for (const { hardState } of requests) this.#latestHardState = hardState ?? this.#latestHardState
     const stored = this.#state.row.hardState
-    const latest = this.#latest
+    const latest = this.#latestHardState
     if (latest === null || (latest.term === stored?.term && latest.vote === stored.vote)) return null
     return { hardState: { ...latest, commit: this.#durableCommit(stored) } }
   }

@@ -50,7 +50,7 @@ export class LostLogDetector {
 
   #checkOwnLog(message: Message<Buffer>, result: StepResult, node: RawNode<Buffer>): LostLog | null {
     const impossible = result.kind === 'refused' && result.reason === 'impossible' && !node.isLeader
-    if (impossible) return this.#contradicted(message.type, 0) ? { node: node.id, detail: result.detail } : null
+    if (impossible) return this.#recordContradiction(message.type, 0) ? { node: node.id, detail: result.detail } : null
     // An append without entries proves nothing, because even a divergent log accepts it.
     if (message.type === 'heartbeat' || (message.type === 'append' && message.entries.length > 0)) {
       this.#contradictions?.delete(message.type)
@@ -71,13 +71,13 @@ export class LostLogDetector {
     if (message.recovery !== undefined) return null
     const match = matchOf(node, from)
     if (message.hint >= match || message.prev > node.endPosition) return null
-    if (!this.#contradicted(from, message.hint)) return null
+    if (!this.#recordContradiction(from, message.hint)) return null
     const detail = `node ${from} had a log up to ${match}, but matches the leader only up to ${message.hint}`
     return { node: from, detail }
   }
 
   /** Records a contradiction. @returns whether it has lasted long enough. */
-  #contradicted(key: string | NodeId, agreed: Position): boolean {
+  #recordContradiction(key: string | NodeId, agreed: Position): boolean {
     const nowMs = this.#clock.monotonicMs()
     this.#contradictions ??= new Map()
     const known = this.#contradictions.get(key)

@@ -34,7 +34,7 @@ interface PeerEvent {
 }
 
 /** Groups notified per turn of the event loop. */
-const SLICE_COUNT = 250
+const GROUPS_PER_SLICE = 250
 /** Pause between slices of idle groups after a loss, which leaves CPU time for the elections of active groups. */
 const IDLE_LOSS_PAUSE_MS = 40
 
@@ -114,7 +114,7 @@ export class RaftGroupTable {
       event.pending.delete(group)
       const pauseMs = group.isQuiescent ? idlePauseMs : 0
       notify(group)
-      if (++count % SLICE_COUNT === 0) await sleepOn(this.#clock, pauseMs)
+      if (++count % GROUPS_PER_SLICE === 0) await sleepOn(this.#clock, pauseMs)
       if (this.#peerEvents.get(brokerId) !== event) return
     }
     this.#peerEvents.delete(brokerId)

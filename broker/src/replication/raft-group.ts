@@ -75,9 +75,9 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   /** Null until a leader has sent an append. */
   #lag: FollowerLag | null = null
   #resignation: ResignationNotice | null = null
-  readonly #gate: DiskSpaceGate
+  readonly #diskSpaceGate: DiskSpaceGate
   #softState: SoftState
-  #ready = false
+  #hasCommittedInTerm = false
   #highWatermark: Offset
   #drainScheduled = false
   #draining = false
@@ -120,7 +120,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#liveness = new ReplicaLiveness(ELECTION_TICKS, this.#node.endPosition)
     this.#members = new GroupMembers(this.#node, this.#liveness)
     this.#lostLogs = new LostLogDetector(ticks.clock)
-    this.#gate = new DiskSpaceGate(this.#node, context.diskSpace, context.transport, log)
+    this.#diskSpaceGate = new DiskSpaceGate(this.#node, context.diskSpace, context.transport, log)
     this.#campaigns = new CampaignPolicy(this, this.#node, this.#members, context)
   }
 
@@ -141,7 +141,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   /** Whether this broker is the leader and has committed an entry of its own term. Only then may it serve clients. */
   get isServing(): boolean {
-    return this.#ready && this.#softState.role === 'leader' && !this.#stopped
+    return this.#hasCommittedInTerm && this.#softState.role === 'leader' && !this.#stopped
   }
 
   /** Whether this node is a voter with an intact log, and its broker is connected to the leader's. */
@@ -235,7 +235,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (this.#stopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
     const defect = message.type === 'append' ? entriesDefect(message.entries) : null
     if (defect !== null) return { kind: 'refused', reason: 'malformed', detail: defect }
-    if (!this.#gate.accepts(message)) return null
+    if (!this.#diskSpaceGate.accepts(message)) return null
     const unknown = positionsToLookUp(message, this.#node, this.#storage).filter(
       (at) => !this.#storage.isBoundaryKnown(at),
     )
@@ -332,7 +332,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (this.#stopped) return false
     this.#node.tick()
     this.#storage.tick()
-    this.#gate.tick()
+    this.#diskSpaceGate.tick()
     // While the node sends nothing, no responses are expected, so liveness is not updated.
     if (!this.#node.hushing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
     this.#campaigns.tick()
@@ -448,8 +448,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #handle(ready: Ready<Buffer>): void {
     const listener = this.#listener
     const { softState, persist, messages, committed, leaderReady, readStates } = ready
-    if (softState !== null) this.#enter(softState)
-    for (const message of messages) this.#gate.send(this.#batches.complete(message))
+    if (softState !== null) this.#applySoftState(softState)
+    for (const message of messages) this.#diskSpaceGate.send(this.#batches.complete(message))
     if (persist !== null) this.#persist(persist)
     if (committed !== null) {
       for (const entry of committed.entries) this.#applyChange(entry)
@@ -458,17 +458,17 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       this.#context.meters.committed(this, this.#highWatermark)
       if (this.#isBulkProposed && this.#node.isLeader) this.#log.dropUnread(this.#members.replicatedEnd())
     }
-    if (leaderReady !== null) this.#ready = true
+    if (leaderReady !== null) this.#hasCommittedInTerm = true
     if (softState !== null || leaderReady !== null) listener.onLeadership()
     if (committed !== null) listener.onCommitted(this.#highWatermark)
     for (const { context } of readStates) this.#confirmations?.confirm(Number(context))
   }
 
-  #enter(softState: SoftState): void {
+  #applySoftState(softState: SoftState): void {
     const { leaderId, term, role } = this.#softState
     this.#context.meters.entered(this, softState, role)
     if (softState.role !== 'leader' || softState.term !== term || softState.leaderId !== leaderId) {
-      this.#ready = false
+      this.#hasCommittedInTerm = false
       this.#confirmations?.abandon()
     }
     this.#softState = softState

@@ -77,7 +77,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   readonly #pendingReads: PendingRead[] = []
   #loading = false
   /** The log's replacement count when the pages were read. Pages from before a compaction are dropped. */
-  #pagesAsOf = 0
+  #pagesReplacementCount = 0
   /** Lowest offset to which the log was truncated while a page was loading. Entries beyond it are dropped. */
   #truncatedWhileLoading = Number.POSITIVE_INFINITY
   /** For older batches, and those present at startup, only the epoch boundaries are known. */
@@ -99,7 +99,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     if (from < this.startPosition()) return 'compacted'
     const cached = this.#log.readCached(endOffsetAt(from), endOffsetAt(to), maxBytes)
     if (cached !== null) return takeWithin(beginAt(from, cached.flatMap(entriesIn)), to, maxBytes)
-    this.#dropReplaced()
+    this.#dropPagesAfterCompaction()
     const loaded = this.#pages.take(from, to, maxBytes)
     if (loaded === null) {
       this.#requestRead({ from, to, maxBytes })
@@ -183,10 +183,10 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     this.#pages.age()
   }
 
-  #dropReplaced(): void {
+  #dropPagesAfterCompaction(): void {
     const { replacementCount } = this.#log
-    if (replacementCount === this.#pagesAsOf) return
-    this.#pagesAsOf = replacementCount
+    if (replacementCount === this.#pagesReplacementCount) return
+    this.#pagesReplacementCount = replacementCount
     this.#pages.clear()
   }
 
@@ -222,7 +222,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
       const endOffset: Offset = toOffset(Math.min(to, this.endPosition()))
       const { bytes, sizeBytes } = await this.#log.read(toOffset(from), endOffset, maxBytes)
       this.#catchUp.spend(sizeBytes)
-      this.#dropReplaced()
+      this.#dropPagesAfterCompaction()
       this.#pages.add(beginAt(from, entriesIn(bytes)).filter(({ end }) => end <= this.#truncatedWhileLoading))
     } catch (error) {
       // Retention or a truncation removed the entries during the read. The Raft core retries.

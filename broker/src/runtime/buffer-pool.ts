@@ -11,7 +11,7 @@ import type { Clock } from './clock.ts'
  * because a log read fetches slightly more than was requested in order to find a batch boundary.
  */
 const UNIT_BYTES = 4096 + 256
-const UNUSED_MS = 10_000
+const IDLE_TIMEOUT_MS = 10_000
 
 export interface BufferPoolOptions {
   readonly clock: Pick<Clock, 'schedule'>
@@ -26,7 +26,7 @@ export class BufferPool {
   readonly #free: Buffer[][] = []
   #keptBytes = 0
   #wasUsed = false
-  #isTimed = false
+  #isIdleCheckScheduled = false
 
   constructor({ clock, keptBytesMax = 64 * 1024 * 1024 }: BufferPoolOptions) {
     this.#clock = clock
@@ -54,15 +54,15 @@ export class BufferPool {
     this.#free[size] ??= []
     this.#free[size].push(buffer)
     this.#keptBytes += buffer.length
-    if (!this.#isTimed) this.#schedule()
+    if (!this.#isIdleCheckScheduled) this.#scheduleIdleCheck()
   }
 
-  #schedule(): void {
-    this.#isTimed = true
+  #scheduleIdleCheck(): void {
+    this.#isIdleCheckScheduled = true
     this.#wasUsed = false
-    this.#clock.schedule(UNUSED_MS, () => {
-      this.#isTimed = false
-      if (this.#wasUsed) this.#schedule()
+    this.#clock.schedule(IDLE_TIMEOUT_MS, () => {
+      this.#isIdleCheckScheduled = false
+      if (this.#wasUsed) this.#scheduleIdleCheck()
       else this.#clear()
     })
   }

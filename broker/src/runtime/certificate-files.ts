@@ -59,7 +59,7 @@ export class CertificateFiles {
   #contents: TlsFileContents
   #current: CheckedCertificate
   /** Why the last reload failed; null if it succeeded. */
-  #refusal: string | null = null
+  #reloadError: string | null = null
   #isLoading = false
   #lastLoad: Promise<void> = Promise.resolve()
 
@@ -120,13 +120,13 @@ export class CertificateFiles {
     const leftDays = Math.floor((this.#current.expiresAtMs - clock.nowMs()) / DAY_MS)
     const expiry = new Date(this.#current.expiresAtMs).toISOString().slice(0, 10)
     return [
-      ...(this.#refusal === null ? [] : [`it keeps using its old TLS certificate: ${this.#refusal}`]),
+      ...(this.#reloadError === null ? [] : [`it keeps using its old TLS certificate: ${this.#reloadError}`]),
       ...(leftDays < 0 ? [`its ${name} expired on ${expiry}, and clients refuse it: replace the file`] : []),
       ...(leftDays >= 0 && leftDays < WARNING_DAYS
         ? [`its ${name} expires in ${leftDays} days, on ${expiry}: replace the file`]
         : []),
       ...hosts
-        .filter((host) => !isFor(this.#current.own, host))
+        .filter((host) => !coversHost(this.#current.own, host))
         .map((host) => `its ${name} is not valid for the advertised host ${host}, so clients will reject it`),
     ]
   }
@@ -143,18 +143,18 @@ export class CertificateFiles {
       if (!areEqual(contents, this.#contents)) {
         const loaded = check(contents, this.#options)
         const nowMs = clock.nowMs()
-        if (isValidAt(nowMs, this.#current)) checkTime(loaded, contents.cert, nowMs)
+        if (isValidAt(nowMs, this.#current)) checkValidityPeriod(loaded, contents.cert, nowMs)
         this.#contents = contents
         this.#current = loaded
         logger.info({ expiresAt: new Date(loaded.expiresAtMs).toISOString() }, 'a new TLS certificate is in use')
         this.#changes.notify()
       }
-      this.#refusal = null
+      this.#reloadError = null
     } catch (error) {
-      const refusal = messageOf(error)
-      if (refusal !== this.#refusal)
+      const reloadError = messageOf(error)
+      if (reloadError !== this.#reloadError)
         logger.error({ err: error }, 'keeping the old TLS certificate because the new files are invalid')
-      this.#refusal = refusal
+      this.#reloadError = reloadError
     } finally {
       this.#isLoading = false
     }
@@ -168,7 +168,7 @@ function check(contents: TlsFileContents, { defectOf }: CertificateFilesOptions)
   return checked
 }
 
-function isFor(certificate: X509Certificate, host: string): boolean {
+function coversHost(certificate: X509Certificate, host: string): boolean {
   const match = isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) : certificate.checkIP(host)
   return match !== undefined
 }
@@ -177,7 +177,7 @@ function isValidAt(nowMs: number, { validFromMs, expiresAtMs }: CheckedCertifica
   return nowMs >= validFromMs && nowMs < expiresAtMs
 }
 
-function checkTime(certificate: CheckedCertificate, { name }: NamedFile, nowMs: number): void {
+function checkValidityPeriod(certificate: CheckedCertificate, { name }: NamedFile, nowMs: number): void {
   if (isValidAt(nowMs, certificate)) return
   const { validFromMs, expiresAtMs } = certificate
   const problem =

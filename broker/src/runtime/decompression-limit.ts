@@ -5,7 +5,7 @@
 import type { BatchHeader } from '@stratalog/proto/records'
 import { Semaphore } from './semaphore.ts'
 
-const DECOMPRESSED = new Semaphore(2)
+const DECOMPRESSION_PERMITS = new Semaphore(2)
 
 /**
  * Runs `use`, after waiting for a permit if the batch is compressed.
@@ -16,5 +16,5 @@ export function withDecompressionLimit<Result>(
   { codec }: Pick<BatchHeader, 'codec'>,
   use: () => Promise<Result>,
 ): Promise<Result> {
-  return codec === 'none' ? use() : DECOMPRESSED.run(use)
+  return codec === 'none' ? use() : DECOMPRESSION_PERMITS.run(use)
 }

@@ -58,13 +58,13 @@ export class Histogram {
   }
 
   /**
-   * Estimates the `share` quantile in seconds, by linear interpolation within its bucket. Values above the last bound
+   * Estimates the `fraction` quantile in seconds, by linear interpolation within its bucket. Values above the last bound
    * count as that bound. Null if nothing was observed.
    */
-  quantile(share: number): number | null {
+  quantile(fraction: number): number | null {
     const { bounds, counts, count } = this
     if (count === 0) return null
-    const rank = share * count
+    const rank = fraction * count
     let below = 0
     for (const [bucket, upper] of bounds.entries()) {
       const inBucket = counts[bucket]!

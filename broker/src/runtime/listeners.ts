@@ -1,14 +1,14 @@
 /** Synchronous listeners for one kind of event. */
 
 /** An empty set that all instances share until they get a listener, because even an empty set takes 150 bytes. */
-const NONE: Set<() => void> = new Set()
+const NO_LISTENERS: Set<() => void> = new Set()
 
 export class Listeners {
-  #listeners = NONE
+  #listeners = NO_LISTENERS
 
   /** The listener must be cheap and must not throw. @returns a function that removes it. */
   add(listener: () => void): () => void {
-    if (this.#listeners === NONE) this.#listeners = new Set()
+    if (this.#listeners === NO_LISTENERS) this.#listeners = new Set()
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }

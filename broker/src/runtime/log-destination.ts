@@ -28,7 +28,7 @@ export class LogDestination {
   readonly #descriptor: number
   readonly #notice: LossNotice
   #lostCount = 0
-  #lastLost = ''
+  #lastLostLine = ''
   #reason = ''
   /** Set if part of a lost line was written, so that the next line must begin with a newline. */
   #isTorn = false
@@ -42,9 +42,9 @@ export class LogDestination {
 
   /** @param line ends with a newline. */
   write(line: string): void {
-    if (this.#reportLoss() && this.#attempt(line)) return
+    if (this.#reportLoss() && this.#tryWrite(line)) return
     this.#lostCount++
-    this.#lastLost = line
+    this.#lastLostLine = line
     this.#retry ??= setInterval(() => this.#reportLoss(), RETRY_MS).unref()
   }
 
@@ -57,7 +57,7 @@ export class LogDestination {
     const endMs = performance.now() + LAST_LINE_WAIT_MS
     while (this.#lostCount > 0 && this.#reason === 'EAGAIN' && performance.now() < endMs) {
       Atomics.wait(pause, 0, 0, LAST_LINE_PAUSE_MS)
-      if (!this.#attempt(this.#lastLost)) continue
+      if (!this.#tryWrite(this.#lastLostLine)) continue
       this.#lostCount--
       this.#reportLoss()
       return
@@ -67,15 +67,15 @@ export class LogDestination {
   /** Writes a notice about dropped lines, if there are any. @returns false if the notice could not be written. */
   #reportLoss(): boolean {
     if (this.#lostCount === 0) return true
-    if (!this.#attempt(this.#notice(this.#lostCount, this.#reason))) return false
+    if (!this.#tryWrite(this.#notice(this.#lostCount, this.#reason))) return false
     this.#lostCount = 0
-    this.#lastLost = ''
+    this.#lastLostLine = ''
     if (this.#retry !== null) clearInterval(this.#retry)
     this.#retry = null
     return true
   }
 
-  #attempt(line: string): boolean {
+  #tryWrite(line: string): boolean {
     const bytes = Buffer.from(this.#isTorn ? `\n${line}` : line)
     let written = 0
     try {

@@ -10,34 +10,34 @@ export interface TaskTimes {
 
 export class Semaphore {
   readonly #waiting: Array<() => void> = []
-  readonly #timed: TaskTimes | null
-  #free: number
+  readonly #taskTimes: TaskTimes | null
+  #freePermits: number
   /** Tasks started so far. */
   runCount = 0
 
   /** @param count >= 1. */
   constructor(count: number, timed: TaskTimes | null = null) {
-    this.#free = count
-    this.#timed = timed
+    this.#freePermits = count
+    this.#taskTimes = timed
   }
 
   /** Task durations; null if they are not measured. */
   get times(): Histogram | null {
-    return this.#timed?.times ?? null
+    return this.#taskTimes?.times ?? null
   }
 
   async run<T>(step: () => Promise<T>): Promise<T> {
-    if (this.#free > 0) this.#free--
+    if (this.#freePermits > 0) this.#freePermits--
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))
     this.runCount++
-    const startMs = this.#timed?.clock.monotonicMs() ?? 0
+    const startMs = this.#taskTimes?.clock.monotonicMs() ?? 0
     try {
       return await step()
     } finally {
-      this.#timed?.times.observe((this.#timed.clock.monotonicMs() - startMs) / 1000)
+      this.#taskTimes?.times.observe((this.#taskTimes.clock.monotonicMs() - startMs) / 1000)
       // The permit passes directly to the next waiter, so that a new task cannot overtake it.
       const next = this.#waiting.shift()
-      if (next === undefined) this.#free++
+      if (next === undefined) this.#freePermits++
       else next()
     }
   }

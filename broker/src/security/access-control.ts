@@ -120,7 +120,7 @@ export class AccessControl {
       clientId: caller.clientId,
       details: { operation, [type]: name ?? 'any', by: decision.by === null ? 'default' : textOf(decision.by) },
     })
-    return mode === 'on' ? refused(principal, operation, type, name) : null
+    return mode === 'on' ? authorizationError(principal, operation, type, name) : null
   }
 
   /**
@@ -155,7 +155,7 @@ export class AccessControl {
     if (!caller.principal.startsWith('User:'))
       throw invalid('principal', `${JSON.stringify(caller.principal)}: it must be User:NAME`)
     if (isIP(caller.address) === 0) throw invalid('host', `${JSON.stringify(caller.address)}: it must be an address`)
-    const { isAllowed, by } = this.#current().decide(caller, operation, { type, name })
+    const { isAllowed, by } = this.#currentRules().decide(caller, operation, { type, name })
     return { isAllowed, by: by === null ? 'default' : textOf(by), isEnforced: this.isEnforced }
   }
 
@@ -165,7 +165,7 @@ export class AccessControl {
   }
 
   #decide(caller: AccessCaller, { operation, type, name }: RequiredPermission): Decision {
-    const rules = this.#current()
+    const rules = this.#currentRules()
     const { principal, address } = callerOf(caller)
     if (name === null) return rules.decideAny({ principal, address }, operation, type)
     // The length prefix keeps keys unambiguous, because names can contain any character.
@@ -178,7 +178,7 @@ export class AccessControl {
     return decision
   }
 
-  #current(): AccessRules {
+  #currentRules(): AccessRules {
     const { image, rights } = this.#options
     const { acls } = image().security
     if (acls !== this.#acls) {
@@ -202,7 +202,12 @@ function callerOf(caller: AccessCaller): Caller {
   return { principal: principalText(caller.principal), address: hostOf(caller.connection.clientAddress) }
 }
 
-function refused(principal: string, operation: Operation, type: ResourceType, name: string | null): StratalogError {
+function authorizationError(
+  principal: string,
+  operation: Operation,
+  type: ResourceType,
+  name: string | null,
+): StratalogError {
   const one = name === null ? `any ${type}` : `${type} ${JSON.stringify(name)}`
   const text = `${principal} has no right to ${operation} ${type === 'cluster' ? 'the cluster' : one}`
   return new StratalogError(ERRORS[type], text, type === 'topic' && name !== null ? { topic: name } : {})

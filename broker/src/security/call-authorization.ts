@@ -20,7 +20,7 @@ export type Interruption = (listener: () => void) => () => void
 
 type RevocationListener = (error: StratalogError) => void
 
-const NOTHING = (): void => undefined
+const NO_OP = (): void => undefined
 
 export class CallAuthorization {
   readonly #checkIdentity: Check
@@ -55,7 +55,7 @@ export class CallAuthorization {
   onRevoked(listener: RevocationListener): () => void {
     if (this.#revocation !== null) {
       listener(this.#revocation)
-      return NOTHING
+      return NO_OP
     }
     this.#listeners ??= new Set()
     const listeners = this.#listeners.add(listener)
@@ -123,7 +123,7 @@ export function assertAuthorized(context: Revocable): void {
 export function whileAuthorized<Result>(
   context: Revocable,
   wait: Promise<Result>,
-  onUndelivered: (result: Result) => void = NOTHING,
+  onUndelivered: (result: Result) => void = NO_OP,
 ): Promise<Result> {
   const { authorization } = context
   if (!authorization) return wait
@@ -146,12 +146,15 @@ export function whileAuthorized<Result>(
  * Returns an event that fires when the call is revoked, or when a re-check finds that it has lost access to a
  * separately authorized resource.
  */
-export function interruptionOf({ authorization }: Revocable, hasLostPart: () => boolean = () => false): Interruption {
-  if (!authorization) return () => NOTHING
+export function interruptionOf(
+  { authorization }: Revocable,
+  hasLostResourceAccess: () => boolean = () => false,
+): Interruption {
+  if (!authorization) return () => NO_OP
   return (listener) => {
-    if (authorization.revocation !== null || hasLostPart()) {
+    if (authorization.revocation !== null || hasLostResourceAccess()) {
       listener()
-      return NOTHING
+      return NO_OP
     }
     const interrupt = (): void => {
       unsubscribe()
@@ -159,7 +162,7 @@ export function interruptionOf({ authorization }: Revocable, hasLostPart: () => 
     }
     const stopRevocations = authorization.onRevoked(interrupt)
     const stopRechecks = authorization.onRecheck(() => {
-      if (hasLostPart()) interrupt()
+      if (hasLostResourceAccess()) interrupt()
     })
     const unsubscribe = (): void => {
       stopRevocations()

@@ -8,9 +8,9 @@
  */
 
 /** The debt that each failure adds. */
-const FAILURE_MS = 100
+const DEBT_PER_FAILURE_MS = 100
 /** The debt that an address can accumulate before its responses are delayed further. */
-const FREE_MS = 1_000
+const TOLERATED_DEBT_MS = 1_000
 const DELAY_MS_MAX = 5_000
 const ADDRESSES_MAX = 10_000
 
@@ -26,10 +26,10 @@ export class FailureDelays {
 
   /** Records a failure. @returns the delay of its response, in ms. */
   failed(address: string, nowMs: number): number {
-    const chargedMs = Math.max(0, (this.#chargedUntilMs.get(address) ?? 0) - nowMs) + FAILURE_MS
-    const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, chargedMs - FREE_MS))
+    const chargedMs = Math.max(0, (this.#chargedUntilMs.get(address) ?? 0) - nowMs) + DEBT_PER_FAILURE_MS
+    const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, chargedMs - TOLERATED_DEBT_MS))
     this.#chargedUntilMs.delete(address)
-    this.#chargedUntilMs.set(address, nowMs + Math.min(chargedMs, FREE_MS + DELAY_MS_MAX))
+    this.#chargedUntilMs.set(address, nowMs + Math.min(chargedMs, TOLERATED_DEBT_MS + DELAY_MS_MAX))
     if (this.#chargedUntilMs.size > ADDRESSES_MAX) this.#evictOldest()
     return this.#delayMs + waitMs
   }

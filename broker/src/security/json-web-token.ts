@@ -106,7 +106,7 @@ function resultOfClaims(claims: JWTPayload, rules: TokenRules, nowMs: number): T
 
 function resultOfError(error: unknown): TokenResult {
   if (error instanceof errors.JWTExpired) return { refusal: 'the token has expired' }
-  if (error instanceof errors.JWTClaimValidationFailed) return { refusal: claimRefusal(error) }
+  if (error instanceof errors.JWTClaimValidationFailed) return { refusal: claimErrorMessage(error) }
   if (error instanceof errors.JOSEAlgNotAllowed) {
     return { refusal: `tokens must be signed with one of ${TOKEN_ALGORITHMS.join(', ')}` }
   }
@@ -121,7 +121,7 @@ function resultOfError(error: unknown): TokenResult {
   return { refusal: "the token's key is malformed, or an RSA key of fewer than 2048 bits", isKeyUnknown: true }
 }
 
-function claimRefusal({ claim, reason }: errors.JWTClaimValidationFailed): string {
+function claimErrorMessage({ claim, reason }: errors.JWTClaimValidationFailed): string {
   if (reason === 'missing') return `the token has no claim "${claim}"`
   if (claim === 'iss') return 'the token is from another issuer'
   if (claim === 'aud') return 'the token is for another audience'

@@ -35,7 +35,7 @@ type Limits = ReadonlyMap<Name, ReadonlyMap<Name, number>>
 const METERS_MAX = 10_000
 /** Client ids are untrusted and can be long. Ids that agree up to this length share the meter of a default quota. */
 const CLIENT_ID_LENGTH_MAX = 256
-const NOTHING: ReadonlyMap<Name, number> = new Map()
+const NO_LIMITS: ReadonlyMap<Name, number> = new Map()
 
 export class QuotaMeters {
   readonly key: QuotaKey
@@ -85,13 +85,13 @@ export class QuotaMeters {
     if (!this.isUsed) return null
     const { name } = principal
     for (const user of [name, null]) {
-      const limits = this.#limits.get(user) ?? NOTHING
+      const limits = this.#limits.get(user) ?? NO_LIMITS
       const forBoth = limits.get(clientId) ?? limits.get(null)
       if (forBoth !== undefined) return this.#meter(name, clientId, forBoth)
       const forUser = limits.get(undefined)
       if (forUser !== undefined) return this.#meter(name, null, forUser)
     }
-    const limits = this.#limits.get(undefined) ?? NOTHING
+    const limits = this.#limits.get(undefined) ?? NO_LIMITS
     const forClientId = limits.get(clientId) ?? limits.get(null)
     return forClientId === undefined ? null : this.#meter(null, clientId, forClientId)
   }
@@ -122,7 +122,7 @@ export class QuotaMeters {
     const limits = new Map<Name, Map<Name, number>>()
     for (const { entity, key, value } of quotas.values()) {
       if (key !== this.key) continue
-      const user = entity.address === undefined ? entity.user : plainAddress(entity.address)
+      const user = entity.address === undefined ? entity.user : normalizedAddress(entity.address)
       const ofUser = limits.get(user) ?? new Map<Name, number>()
       limits.set(user, ofUser.set(entity.clientId, value))
     }
@@ -133,6 +133,6 @@ export class QuotaMeters {
 }
 
 /** Normalizes an address to the form that sockets report: `::1`, not `0:0:0:0:0:0:0:1`. */
-function plainAddress(address: string | null): string | null {
+function normalizedAddress(address: string | null): string | null {
   return address !== null && isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address
 }

@@ -14,7 +14,7 @@ export class RateQuota {
   limitPerSecond: number
   /** Usage that has not been repaid yet. Negative while burst allowance remains. */
   #debt: number
-  #countedMs = Number.NEGATIVE_INFINITY
+  #lastRepaidAtMs = Number.NEGATIVE_INFINITY
 
   constructor(limitPerSecond: number) {
     this.limitPerSecond = limitPerSecond
@@ -46,8 +46,8 @@ export class RateQuota {
   }
 
   #payOff(nowMs: number): void {
-    const elapsedMs = Math.max(0, nowMs - this.#countedMs)
-    this.#countedMs = nowMs
+    const elapsedMs = Math.max(0, nowMs - this.#lastRepaidAtMs)
+    this.#lastRepaidAtMs = nowMs
     this.#debt = Math.max(-this.burstMax, this.#debt - (elapsedMs * this.limitPerSecond) / 1000)
   }
 }

@@ -107,21 +107,21 @@ class ScramExchange implements SaslExchange {
  */
 class TokenExchange implements SaslExchange {
   readonly #tokens: AccessTokens
-  #refusal: AuthenticationError | null = null
+  #pendingError: AuthenticationError | null = null
 
   constructor(tokens: AccessTokens) {
     this.#tokens = tokens
   }
 
   async next(message: Buffer): Promise<SaslStep> {
-    if (this.#refusal !== null) throw this.#refusal
+    if (this.#pendingError !== null) throw this.#pendingError
     const { token, authorizationId } = readTokenMessage(message)
     try {
       const login = await authenticateToken(this.#tokens, token)
       if (authorizationId === '' || authorizationId === login.user) return { response: EMPTY, login }
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
-      this.#refusal = error
+      this.#pendingError = error
       return { response: Buffer.from('{"status":"invalid_token"}'), login: null }
     }
     throw new AuthenticationError(SAME_USER_ONLY)

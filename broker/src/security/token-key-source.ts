@@ -21,17 +21,17 @@ function fetchText(url: URL, ca: string | undefined): Promise<string> {
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     const request = get(url, { signal, agent: false, ...(ca === undefined ? {} : { ca }) }, (response) => {
       const { statusCode } = response
-      const refuse = (reason: string): void => {
+      const fail = (reason: string): void => {
         request.destroy()
         reject(new Error(`${url.origin} ${reason}`))
       }
-      if (statusCode !== 200) return refuse(`responded with status ${statusCode}; redirects are not followed`)
+      if (statusCode !== 200) return fail(`responded with status ${statusCode}; redirects are not followed`)
       const chunks: Buffer[] = []
       let bytes = 0
       response.on('data', (chunk: Buffer) => {
         chunks.push(chunk)
         bytes += chunk.length
-        if (bytes > BYTES_MAX) refuse(`sent more than ${BYTES_MAX} bytes`)
+        if (bytes > BYTES_MAX) fail(`sent more than ${BYTES_MAX} bytes`)
       })
       response.on('end', () => resolve(Buffer.concat(chunks).toString()))
       response.on('error', reject)

@@ -19,18 +19,18 @@ const DERIVATIONS_MAX = 2
 const DIGEST_BYTES: Readonly<Record<ScramMechanism, number>> = { 'SCRAM-SHA-256': 32, 'SCRAM-SHA-512': 64 }
 
 /** The properties of a verifier that a client can observe, apart from random bytes. */
-interface Shape {
+interface VerifierShape {
   readonly saltBytes: number
   readonly iterations: number
 }
 
-const USUAL_SHAPE: Shape = { saltBytes: 16, iterations: ITERATIONS_MIN }
+const USUAL_SHAPE: VerifierShape = { saltBytes: 16, iterations: ITERATIONS_MIN }
 
 export class UserPasswords {
   readonly #image: () => Pick<MetadataImage, 'security'>
   readonly #derivations = new Semaphore(DERIVATIONS_MAX)
   /** The distinct shapes in use, cached together with the credentials they were computed from. */
-  #shapes: readonly Shape[] = []
+  #shapes: readonly VerifierShape[] = []
   #shapesVersion: object | null = null
 
   constructor(image: () => Pick<MetadataImage, 'security'>) {
@@ -92,10 +92,10 @@ export class UserPasswords {
   }
 
   /** Kafka's tools create longer salts than Stratalog does, so fake verifiers must imitate every shape in use. */
-  #knownShapes(): readonly Shape[] {
+  #knownShapes(): readonly VerifierShape[] {
     const { credentials } = this.#image().security
     if (credentials !== this.#shapesVersion) {
-      const shapes = new Map<string, Shape>()
+      const shapes = new Map<string, VerifierShape>()
       for (const { salt, iterations } of credentials.values()) {
         const saltBytes = Buffer.byteLength(salt, 'base64')
         shapes.set(`${saltBytes} ${iterations}`, { saltBytes, iterations })

@@ -232,15 +232,21 @@ export class ClientServices {
     this.#internalTopics = internalTopics
     this.fetch = new FetchApi({ ...shared, internalTopics, toClientError: (error) => toClientError(error, 'a read') })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
-    const answers = new JobResponses({ ...options, access, quotas, produce: this.produce })
+    const jobResponses = new JobResponses({ ...options, access, quotas, produce: this.produce })
     this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })
-    const queueHost = this.#openQueues(options, metadata.lookup, answers, coordinators)
+    const queueHost = this.#openQueues(options, metadata.lookup, jobResponses, coordinators)
     const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
     const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
     this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings })
     this.redrives = new RedriveApi(withQueues)
-    this.queues = new QueueApi({ ...withQueues, delayedJobs: this.delayedJobs, host: queueHost, answers, queueTopics })
+    this.queues = new QueueApi({
+      ...withQueues,
+      delayedJobs: this.delayedJobs,
+      host: queueHost,
+      answers: jobResponses,
+      queueTopics,
+    })
     this.jobs = new JobApi({ ...withQueues, queues: this.queues })
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
@@ -262,7 +268,7 @@ export class ClientServices {
   #openQueues(
     options: ClientServicesOptions,
     lookup: TopicLookup,
-    answers: JobResponses,
+    jobResponses: JobResponses,
     coordinators: CoordinatorRequests,
   ): QueueHost {
     const { fetch } = this
@@ -278,7 +284,7 @@ export class ClientServices {
     })
     const queues = new QueueHost({
       ...parts,
-      answers,
+      answers: jobResponses,
       deadLetterAccess: this.#deadLetterAccess,
       deadLetters,
       delayed,
@@ -295,7 +301,7 @@ export class ClientServices {
       coordinators,
       read: (request, signal) => fetch.fetchInternal(request, signal),
     })
-    serveJobRequests({ ...parts, queues, answers })
+    serveJobRequests({ ...parts, queues, answers: jobResponses })
     serveBackupRequests({ ...parts, queues, delayed })
     return queues
   }

@@ -25,7 +25,7 @@ const UNITS = [
 ] as const
 
 /** In the largest unit that fits at least twice: `90 s`, `11 min`, `9 h`, `3 days`. */
-export function roughly(durationMs: number): string {
+export function formatRoughDuration(durationMs: number): string {
   for (const [unit, unitMs] of UNITS) {
     if (durationMs >= 2 * unitMs) return `${Math.floor(durationMs / unitMs)} ${unit}${unit === 'day' ? 's' : ''}`
   }

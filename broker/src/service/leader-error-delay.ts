@@ -102,8 +102,8 @@ export class LeaderErrorDelay {
     this.#delayed = []
     for (const delayed of all) {
       const { error, topic, partition, done, wasServing } = delayed
-      const beganHere = !wasServing && this.#isServing(topic, partition)
-      const hasLeader = beganHere || this.#errors.otherLeaderOf(topic, partition) !== null
+      const becameLeaderHere = !wasServing && this.#isServing(topic, partition)
+      const hasLeader = becameLeaderHere || this.#errors.otherLeaderOf(topic, partition) !== null
       if (hasLeader || isOver(delayed)) done(this.#errors.of(error))
       else this.#delayed.push(delayed)
     }

@@ -15,13 +15,13 @@ export interface LeaderErrorsOptions {
 }
 
 /** Errors after which the client should retry, on another broker or this one. */
-export const LEADERSHIP: ReadonlySet<ErrorName> = new Set([
+export const LEADERSHIP_ERRORS: ReadonlySet<ErrorName> = new Set([
   'LEADER_NOT_AVAILABLE',
   'NOT_LEADER_OR_FOLLOWER',
   'REPLICA_NOT_AVAILABLE',
 ] as const)
 /** Errors of a partition whose leader is temporarily missing or unreachable. A read may be retried. */
-export const LEADERLESS: ReadonlySet<ErrorName> = new Set([...LEADERSHIP, 'BROKER_NOT_AVAILABLE'])
+export const LEADERLESS_ERRORS: ReadonlySet<ErrorName> = new Set([...LEADERSHIP_ERRORS, 'BROKER_NOT_AVAILABLE'])
 /** Errors that mean that this broker's replica has failed. */
 const REPLICA_FAILURES: ReadonlySet<ErrorName> = new Set(['PARTITION_DAMAGED', 'STORAGE_ERROR'] as const)
 
@@ -37,7 +37,7 @@ export class LeaderErrors {
     const { topic, partition } = error
     if (topic === null || partition === null) return error
     const hasReplicaFailed = REPLICA_FAILURES.has(error.code)
-    if (!hasReplicaFailed && !LEADERSHIP.has(error.code) && error.code !== 'SHUTTING_DOWN') return error
+    if (!hasReplicaFailed && !LEADERSHIP_ERRORS.has(error.code) && error.code !== 'SHUTTING_DOWN') return error
     const { image, brokerId, cluster } = this.#options
     const known = image().topicsByName.get(topic)
     const assignment = known?.partitions[partition]

@@ -36,7 +36,7 @@ export async function openPeerTls({ settings }: BrokerConfig, options: PeerTlsOp
   }
   const files = await CertificateFiles.open({
     paths: { cert: fileOf(settings, 'cert'), key: fileOf(settings, 'key'), ca: fileOf(settings, 'ca') },
-    defectOf: (own) => defectOf(own, settings, clusterId()),
+    defectOf: (own) => rejectionReasonOf(own, settings, clusterId()),
     clock,
     logger,
   })
@@ -50,7 +50,7 @@ function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
 }
 
 /** Returns why other brokers would reject this broker's certificate, or null if it is valid. */
-function defectOf(own: X509Certificate, settings: Settings, clusterId: string | null): string | null {
+function rejectionReasonOf(own: X509Certificate, settings: Settings, clusterId: string | null): string | null {
   const { 'broker.id': brokerId, 'peer.tls.shared': isShared } = settings
   if (clusterId === null || peerCertificate(own, isShared).identifies(brokerId, clusterId)) return null
   return `is not for this broker: other brokers look for the DNS name ${peerName(brokerId, clusterId)} in it`

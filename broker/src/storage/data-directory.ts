@@ -105,7 +105,7 @@ export class DataDirectory {
       await mkdir(path, { recursive: true })
       await access(path, constants.R_OK | constants.W_OK | constants.X_OK)
       const realPath = await realpath(path)
-      if (OPEN_DIRECTORIES.has(realPath)) throw inUse(path, String(process.pid))
+      if (OPEN_DIRECTORIES.has(realPath)) throw inUseError(path, String(process.pid))
       OPEN_DIRECTORIES.add(realPath)
       ownPath = realPath
       const properties = checkIdentity(options, (await readProperties(path)) ?? (await initialise(options)))
@@ -133,7 +133,7 @@ export class DataDirectory {
     const { path } = this
     const known = this.#properties.clusterId
     if (known === clusterId) return
-    if (known !== null) throw mismatch(path, `belongs to cluster ${known}, not to cluster ${clusterId}`)
+    if (known !== null) throw mismatchError(path, `belongs to cluster ${known}, not to cluster ${clusterId}`)
     await this.#update({ clusterId })
   }
 
@@ -168,10 +168,10 @@ async function readProperties(path: string): Promise<MetaProperties | null> {
   if (!entries.includes(META_PROPERTIES_FILE)) {
     const others = entries.filter((name) => !name.startsWith(`${META_PROPERTIES_FILE}.`))
     if (others.length === 0) return null
-    throw foreign(path, `it has no ${META_PROPERTIES_FILE} but holds ${others.slice(0, 3).join(', ')}`)
+    throw foreignDirectoryError(path, `it has no ${META_PROPERTIES_FILE} but holds ${others.slice(0, 3).join(', ')}`)
   }
   const properties = parseMetaProperties(await readFile(join(path, META_PROPERTIES_FILE), 'utf8'))
-  if (properties === null) throw foreign(path, `its ${META_PROPERTIES_FILE} was not written by Stratalog`)
+  if (properties === null) throw foreignDirectoryError(path, `its ${META_PROPERTIES_FILE} was not written by Stratalog`)
   return properties
 }
 
@@ -196,13 +196,13 @@ function checkIdentity(options: DataDirectoryOptions, properties: MetaProperties
   const { path, brokerId, clusterId } = options
   const { version } = properties
   if (version > DATA_FORMAT_VERSION) {
-    throw mismatch(path, `has format version ${version}; this release reads up to ${DATA_FORMAT_VERSION}`)
+    throw mismatchError(path, `has format version ${version}; this release reads up to ${DATA_FORMAT_VERSION}`)
   }
   if (properties.brokerId !== brokerId) {
-    throw mismatch(path, `belongs to broker ${properties.brokerId}, not to broker ${brokerId}`)
+    throw mismatchError(path, `belongs to broker ${properties.brokerId}, not to broker ${brokerId}`)
   }
   if (clusterId && properties.clusterId !== null && properties.clusterId !== clusterId) {
-    throw mismatch(path, `belongs to cluster ${properties.clusterId}, not to cluster ${clusterId}`)
+    throw mismatchError(path, `belongs to cluster ${properties.clusterId}, not to cluster ${clusterId}`)
   }
   return properties
 }
@@ -224,12 +224,12 @@ async function openStore({ path, repairStore }: DataDirectoryOptions): Promise<K
   } catch (error) {
     if (!(error instanceof StoreError) || error.code !== 'STORE_LOCKED') throw error
     const pid = (await readFile(join(path, PID_FILE), 'utf8').catch(() => '')).trim()
-    throw inUse(path, pid, error)
+    throw inUseError(path, pid, error)
   }
 }
 
 /** @param pid the process that holds the lock; empty if unknown. */
-function inUse(path: string, pid: string, cause?: unknown): StartupError {
+function inUseError(path: string, pid: string, cause?: unknown): StartupError {
   const isOwn = pid === String(process.pid)
   const holder = pid === '' ? 'another process' : `process ${pid}${isOwn ? ', which is this one' : ''}`
   return new StartupError('DATA_DIRECTORY_IN_USE', `data directory ${path} is in use by ${holder}`, {
@@ -249,13 +249,13 @@ async function syncDirectory(path: string): Promise<void> {
   await directory.sync()
 }
 
-function foreign(path: string, what: string): StartupError {
+function foreignDirectoryError(path: string, what: string): StartupError {
   return new StartupError('DATA_DIRECTORY_FOREIGN', `directory ${path} is not a Stratalog data directory: ${what}`, {
     details: { path },
   })
 }
 
-function mismatch(path: string, what: string): StartupError {
+function mismatchError(path: string, what: string): StartupError {
   return new StartupError('DATA_DIRECTORY_MISMATCH', `data directory ${path} ${what}`, { details: { path } })
 }
 

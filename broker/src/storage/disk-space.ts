@@ -40,33 +40,33 @@ export interface DiskSpaceMonitorOptions {
 const QUERY_INTERVAL_MS = 1000
 const MEBIBYTE = 1024 * 1024
 const GIBIBYTE = 1024 * MEBIBYTE
-const RESERVE_SHARE = 0.05
+const RESERVE_FRACTION = 0.05
 /** Minimum reserve. Even on a small disk, the key-value store writes 4 MiB logs and then copies them into tables. */
 const RESERVE_BYTES_MIN = 8 * MEBIBYTE
-const RESERVE_SHARE_MAX = 0.25
+const RESERVE_FRACTION_MAX = 0.25
 const RESERVE_BYTES_MAX = GIBIBYTE
-const LOW_SHARE = 0.1
+const LOW_FRACTION = 0.1
 /** The `low` level begins at no less than this multiple of the reserve. */
-const LOW_RESERVES = 1.5
+const LOW_RESERVE_MULTIPLE = 1.5
 const LOW_BYTES_MAX = 5 * GIBIBYTE
 /** Fraction of the reserve that replicated records must leave free. */
-const EXHAUSTED_SHARE = 0.5
+const EXHAUSTED_FRACTION = 0.5
 /** A level is left when free space exceeds its limit by this factor. */
-const RETURN_FACTOR = 1.125
+const HYSTERESIS_FACTOR = 1.125
 
 /** @param reserveBytes the configured reserve; null selects 5 % of the disk, between 8 MiB and 1 GiB. */
 export function diskSpaceLimits(totalBytes: number, reserveBytes: number | null): DiskSpaceLimits {
-  const share = Math.min(RESERVE_BYTES_MAX, Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_SHARE))
-  const reserve = Math.floor(reserveBytes ?? Math.min(share, totalBytes * RESERVE_SHARE_MAX))
-  const low = Math.max(LOW_RESERVES * reserve, Math.min(LOW_BYTES_MAX, totalBytes * LOW_SHARE))
-  return { lowBytes: Math.floor(low), reserveBytes: reserve, exhaustedBytes: Math.floor(reserve * EXHAUSTED_SHARE) }
+  const share = Math.min(RESERVE_BYTES_MAX, Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_FRACTION))
+  const reserve = Math.floor(reserveBytes ?? Math.min(share, totalBytes * RESERVE_FRACTION_MAX))
+  const low = Math.max(LOW_RESERVE_MULTIPLE * reserve, Math.min(LOW_BYTES_MAX, totalBytes * LOW_FRACTION))
+  return { lowBytes: Math.floor(low), reserveBytes: reserve, exhaustedBytes: Math.floor(reserve * EXHAUSTED_FRACTION) }
 }
 
 /** @param before the current level. */
 export function diskSpaceLevel(freeBytes: number, limits: DiskSpaceLimits, before: DiskSpaceLevel): DiskSpaceLevel {
   const from = DISK_SPACE_LEVELS.indexOf(before)
   const isBelow = (limitBytes: number, level: DiskSpaceLevel): boolean =>
-    freeBytes < limitBytes * (from >= DISK_SPACE_LEVELS.indexOf(level) ? RETURN_FACTOR : 1)
+    freeBytes < limitBytes * (from >= DISK_SPACE_LEVELS.indexOf(level) ? HYSTERESIS_FACTOR : 1)
   if (isBelow(limits.exhaustedBytes, 'exhausted')) return 'exhausted'
   if (isBelow(limits.reserveBytes, 'reserve')) return 'reserve'
   return isBelow(limits.lowBytes, 'low') ? 'low' : 'ample'

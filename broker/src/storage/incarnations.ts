@@ -11,7 +11,7 @@ import { invariant } from '@stratalog/proto'
 import type { KeyValueStore } from './key-value-store.ts'
 
 const KEY = 'local/runs'
-const NAME_BYTES = 6
+const RUN_ID_BYTES = 6
 /**
  * Number of ids kept. Another broker's metadata may lag by up to this many restarts and still recognize this broker.
  */
@@ -25,7 +25,7 @@ export async function newIncarnation(store: KeyValueStore, randomBytes: (count: 
     Array.isArray(earlier) && earlier.every((run) => typeof run === 'string'),
     'the stored incarnation ids are strings',
   )
-  const runs = [...earlier.slice(1 - RUN_COUNT_MAX), randomBytes(NAME_BYTES).toString('hex')]
+  const runs = [...earlier.slice(1 - RUN_COUNT_MAX), randomBytes(RUN_ID_BYTES).toString('hex')]
   await store.batch([{ kind: 'put', key: KEY, value: Buffer.from(JSON.stringify(runs)) }], { sync: true })
   return runs
 }

@@ -133,7 +133,7 @@ export class LevelStore implements KeyValueStore {
       if (this.#handle === null) throw new Error('it is not open')
       await this.#handle.batch(sealed, { sync })
     } catch (error) {
-      this.#failure = this.#failed('write', error)
+      this.#failure = this.#storeError('write', error)
       throw this.#failure
     }
   }
@@ -141,10 +141,10 @@ export class LevelStore implements KeyValueStore {
   /** If there is not enough disk space to reopen, the old handle stays open for reading. */
   async #reopen(): Promise<void> {
     await this.#writing
-    if (this.#isClosed) throw this.#failed('open', new Error('it is closed'))
+    if (this.#isClosed) throw this.#storeError('open', new Error('it is closed'))
     if (this.#handle !== null) {
       await checkSpaceToReopen(this.path).catch((error: unknown) => {
-        throw fileErrorCode(error) === 'ENOENT' ? openError(this.path, error) : this.#failed('write', error)
+        throw fileErrorCode(error) === 'ENOENT' ? openError(this.path, error) : this.#storeError('write', error)
       })
     }
     const changed = this.#changeHandle()
@@ -168,16 +168,16 @@ export class LevelStore implements KeyValueStore {
   async #read<T>(run: (handle: Handle) => Promise<T>): Promise<T> {
     while (this.#changingHandle !== null) await this.#changingHandle
     const handle = this.#handle
-    if (handle === null) throw this.#failure ?? this.#failed('read', new Error('it is not open'))
+    if (handle === null) throw this.#failure ?? this.#storeError('read', new Error('it is not open'))
     try {
       return await run(handle)
     } catch (error) {
-      throw this.#failed('read', error)
+      throw this.#storeError('read', error)
     }
   }
 
-  #failed(what: 'read' | 'write' | 'open', error: unknown): StoreError {
-    return new StoreError('STORE_FAILED', `cannot ${what} the store in ${this.path}: ${reason(error)}`, {
+  #storeError(what: 'read' | 'write' | 'open', error: unknown): StoreError {
+    return new StoreError('STORE_FAILED', `cannot ${what} the store in ${this.path}: ${causeMessage(error)}`, {
       path: this.path,
       hint: 'Check the disk (space, health). The store is reopened automatically, and accepts writes once that succeeds.',
       cause: error,
@@ -208,15 +208,15 @@ function openError(path: string, error: unknown): StoreError {
       cause,
     })
   }
-  return new StoreError('STORE_OPEN_FAILED', `cannot open the store in ${path}: ${reason(cause)}`, {
+  return new StoreError('STORE_OPEN_FAILED', `cannot open the store in ${path}: ${causeMessage(cause)}`, {
     path,
     hint: 'Check that the directory is readable and writable and that the disk has free space; a corrupt store must be restored.',
     cause,
-    retriable: code === 'LEVEL_IO_ERROR' && !/no such file/i.test(reason(cause)),
+    retriable: code === 'LEVEL_IO_ERROR' && !/no such file/i.test(causeMessage(cause)),
   })
 }
 
-function reason(error: unknown): string {
+function causeMessage(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
   return cause instanceof Error ? cause.message : String(cause)
 }

@@ -74,7 +74,7 @@ export class NodeFileSystem implements FileSystem {
   makeDirectory(path: string): Promise<void> {
     return inlineIo.run(
       () => void fs.mkdirSync(path, { recursive: true }),
-      () => settle((done) => fs.mkdir(path, { recursive: true }, done)),
+      () => promisified((done) => fs.mkdir(path, { recursive: true }, done)),
     )
   }
 
@@ -85,7 +85,7 @@ export class NodeFileSystem implements FileSystem {
   rename(from: string, to: string): Promise<void> {
     return inlineIo.run(
       () => fs.renameSync(from, to),
-      () => settle((done) => fs.rename(from, to, done)),
+      () => promisified((done) => fs.rename(from, to, done)),
     )
   }
 
@@ -232,14 +232,14 @@ class NodeFileHandle implements FileHandle {
 
   #chooseSync(): Sync {
     const syncs = this.#syncs
-    const fdatasync: Sync = () => settle((done) => fs.fdatasync(this.#descriptor, done))
+    const fdatasync: Sync = () => promisified((done) => fs.fdatasync(this.#descriptor, done))
     // A link or a mount point may lead to another device, which the shared sync does not cover.
     if (syncs === null || fs.fstatSync(this.#descriptor).dev !== syncs.device) return fdatasync
     return syncs.queue.register(fdatasync)
   }
 
   truncate(length: number): Promise<void> {
-    return settle((done) => fs.ftruncate(this.#descriptor, length, done))
+    return promisified((done) => fs.ftruncate(this.#descriptor, length, done))
   }
 
   size(): Promise<number> {
@@ -251,7 +251,7 @@ class NodeFileHandle implements FileHandle {
   close(): Promise<void> {
     return inlineIo.run(
       () => fs.closeSync(this.#descriptor),
-      () => settle((done) => fs.close(this.#descriptor, done)),
+      () => promisified((done) => fs.close(this.#descriptor, done)),
     )
   }
 
@@ -270,7 +270,7 @@ class NodeFileHandle implements FileHandle {
   }
 }
 
-function settle(start: (done: (error: Error | null) => void) => void): Promise<void> {
+function promisified(start: (done: (error: Error | null) => void) => void): Promise<void> {
   return new Promise((resolve, reject) => start((error) => (error ? reject(error) : resolve())))
 }
 

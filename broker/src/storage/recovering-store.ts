@@ -67,7 +67,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   #failure: StoreError | null = null
   #stalledBy: StoreError | null = null
   /** Set by {@link stopRetrying} or a permanent error, after which failed writes are not retried. */
-  #end: unknown = null
+  #finalError: unknown = null
   #endPause: () => void = () => undefined
 
   constructor(options: RecoveringStoreOptions) {
@@ -88,7 +88,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
       try {
         return await this.#options.store.get(key)
       } catch (error) {
-        await this.#readable(error)
+        await this.#waitUntilReadable(error)
       }
     }
   }
@@ -103,7 +103,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
         }
         return
       } catch (error) {
-        await this.#readable(error)
+        await this.#waitUntilReadable(error)
       }
     }
   }
@@ -125,12 +125,13 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   }
 
   get hasStoppedRetrying(): boolean {
-    return this.#end !== null
+    return this.#finalError !== null
   }
 
   /** Stops retrying, because the broker is shutting down. From now on, writes that fail are rejected. */
   stopRetrying(): void {
-    this.#end ??= this.#failure ?? new StoreError('STORE_FAILED', 'the broker is shutting down', { path: '', hint: '' })
+    this.#finalError ??=
+      this.#failure ?? new StoreError('STORE_FAILED', 'the broker is shutting down', { path: '', hint: '' })
     this.#endPause()
     this.#wakeReaders()
   }
@@ -172,10 +173,10 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
         await this.#options.store.batch(operations, { sync })
         break
       } catch (error) {
-        this.#failed(error)
+        this.#recordFailure(error)
       }
     }
-    this.#recovered()
+    this.#recordRecovery()
     this.#noteUnsynced(sync ? [] : operations, sync ? 0 : sizeBytes)
   }
 
@@ -198,16 +199,16 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   }
 
   /** Records a failed write. Throws unless it should be retried. */
-  #failed(error: unknown): void {
+  #recordFailure(error: unknown): void {
     if (!(error instanceof StoreError && error.retriable)) {
-      if (this.#end === null) this.#options.onLost(error)
-      this.#end ??= error
+      if (this.#finalError === null) this.#options.onLost(error)
+      this.#finalError ??= error
       this.#wakeReaders()
       throw error
     }
     const isFirst = this.#failure === null
     this.#failure = error
-    if (this.#end !== null) throw error
+    if (this.#finalError !== null) throw error
     if (isFirst) this.#options.onFailure(error)
     else {
       const hasBegun = this.#stalledBy === null
@@ -217,8 +218,9 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   }
 
   /** Resolves when a failed read may be retried. Rethrows errors that are not caused by a failed write. */
-  async #readable(error: unknown): Promise<void> {
-    const isTransient = error instanceof StoreError && error.retriable && this.#failure !== null && this.#end === null
+  async #waitUntilReadable(error: unknown): Promise<void> {
+    const isTransient =
+      error instanceof StoreError && error.retriable && this.#failure !== null && this.#finalError === null
     if (!isTransient) throw error
     await new Promise<void>((resolve) => this.#readers.push(resolve))
   }
@@ -227,7 +229,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     for (const resolve of this.#readers.splice(0)) resolve()
   }
 
-  #recovered(): void {
+  #recordRecovery(): void {
     if (this.#failure === null) return
     this.#failure = null
     this.#stalledBy = null

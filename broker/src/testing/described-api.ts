@@ -27,7 +27,7 @@ const { paths, components } = JSON.parse(
   readFileSync(fileURLToPath(import.meta.resolve('@stratalog/proto/schema/openapi.json')), 'utf8'),
 ) as Description
 const SCHEMAS = Object.fromEntries(
-  Object.entries(components.schemas).map(([name, schema]) => [`#/components/schemas/${name}`, closed(schema)]),
+  Object.entries(components.schemas).map(([name, schema]) => [`#/components/schemas/${name}`, toStrictSchema(schema)]),
 )
 
 export interface Route {
@@ -78,24 +78,33 @@ export function checkDescribed(method: string, path: string, { status, text, jso
 }
 
 /** Returns the schema with its `allOf` parts merged in, and with additional properties forbidden by default. */
-function closed(schema: Schema): Schema {
-  const { allOf = [], ...own } = schema
-  const parts = allOf.map(({ $ref = '' }) => closed(components.schemas[$ref.split('/').at(-1)!]!))
-  const properties: Schema['properties'] = Object.assign({}, ...parts.map((part) => part.properties), own.properties)
-  const required = [...parts.flatMap((part) => part.required ?? []), ...(own.required ?? [])]
+function toStrictSchema(schema: Schema): Schema {
+  const { allOf = [], ...schemaWithoutAllOf } = schema
+  const parts = allOf.map(({ $ref = '' }) => toStrictSchema(components.schemas[$ref.split('/').at(-1)!]!))
+  const properties: Schema['properties'] = Object.assign(
+    {},
+    ...parts.map((part) => part.properties),
+    schemaWithoutAllOf.properties,
+  )
+  const required = [...parts.flatMap((part) => part.required ?? []), ...(schemaWithoutAllOf.required ?? [])]
   if (Object.keys(properties ?? {}).length === 0) return schema
-  return { ...own, properties: properties ?? {}, required, additionalProperties: own.additionalProperties ?? false }
+  return {
+    ...schemaWithoutAllOf,
+    properties: properties ?? {},
+    required,
+    additionalProperties: schemaWithoutAllOf.additionalProperties ?? false,
+  }
 }
 
 function operationOf(method: string, path: string): Operation {
   const parts = path.replace(/\?.*/s, '').split('/')
-  const isSame = (template: string): boolean => {
+  const matchesTemplate = (template: string): boolean => {
     const names = template.split('/')
     return names.length === parts.length && names.every((name, i) => name === parts[i] || name.startsWith('{'))
   }
   // A literal path takes precedence over one with parameters.
   const [template] = Object.keys(paths)
-    .filter((each) => isSame(each) && paths[each]![method.toLowerCase()] !== undefined)
+    .filter((each) => matchesTemplate(each) && paths[each]![method.toLowerCase()] !== undefined)
     .sort((a, b) => a.split('{').length - b.split('{').length)
   assert.ok(template, `${method} ${path} is not described`)
   return paths[template]![method.toLowerCase()]!

@@ -9,7 +9,7 @@ import { StratalogError } from '@stratalog/proto'
 import { encodeLeaderChange, readBatchHeader, stampBatch } from '@stratalog/proto/records'
 import type { LogRead, PendingAppend, ReplicatedLog } from '../replication/replicated-log.ts'
 
-interface Held {
+interface CommitWaiter {
   readonly endOffset: number
   readonly resolve: () => void
   readonly reject: (error: StratalogError) => void
@@ -22,7 +22,7 @@ export class MemoryLogCluster {
   committedEnd = 0
   /** If set, appends are committed only by {@link commit}. */
   holdsCommits = false
-  #held: Held[] = []
+  #commitWaiters: CommitWaiter[] = []
   readonly #replicas: MemoryReplicatedLog[] = []
 
   /** Creates a replica for the given broker. */
@@ -45,7 +45,7 @@ export class MemoryLogCluster {
     if (uncommitted === 'lost') {
       while (this.endOffset > this.committedEnd) this.batches.pop()
     }
-    const held = this.#held.splice(0)
+    const waiters = this.#commitWaiters.splice(0)
     this.leaderId = brokerId
     this.leaderEpoch++
     if (this.batches.length > 0) {
@@ -54,7 +54,7 @@ export class MemoryLogCluster {
       this.batches.push(leaderChange)
     }
     this.committedEnd = this.endOffset
-    for (const { reject } of held) reject(new StratalogError('NOT_LEADER_OR_FOLLOWER'))
+    for (const { reject } of waiters) reject(new StratalogError('NOT_LEADER_OR_FOLLOWER'))
     this.notify()
   }
 
@@ -69,7 +69,7 @@ export class MemoryLogCluster {
     this.batches.push(batch)
     const { endOffset, leaderEpoch } = this
     const committed = new Promise<void>((resolve, reject) => {
-      this.#held.push({ endOffset, resolve, reject })
+      this.#commitWaiters.push({ endOffset, resolve, reject })
     })
     if (!this.holdsCommits) queueMicrotask(() => this.commit())
     return { position: { endOffset, leaderEpoch }, committed }
@@ -77,9 +77,9 @@ export class MemoryLogCluster {
 
   commit(): void {
     this.committedEnd = this.endOffset
-    const held = this.#held.splice(0)
+    const waiters = this.#commitWaiters.splice(0)
     this.notify()
-    for (const { resolve } of held) resolve()
+    for (const { resolve } of waiters) resolve()
   }
 
   notify(): void {

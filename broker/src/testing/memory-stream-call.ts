@@ -57,10 +57,10 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   isPaused = false
   /** The outcome of the call: null while it is open, then `ok` or the error. */
   ending: StratalogError | 'ok' | null = null
-  readonly #messages: Array<(message: In) => void> = []
-  readonly #halfCloses: Array<() => void> = []
-  readonly #flushes: Array<(bytes: number) => void> = []
-  readonly #closes: Array<() => void> = []
+  readonly #messageListeners: Array<(message: In) => void> = []
+  readonly #halfCloseListeners: Array<() => void> = []
+  readonly #flushListeners: Array<(bytes: number) => void> = []
+  readonly #closeListeners: Array<() => void> = []
 
   constructor(connection: ReturnType<typeof memoryConnection>, principal: Principal = ANONYMOUS) {
     this.connection = connection
@@ -76,19 +76,19 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   }
 
   onMessage(listener: (message: In) => void): void {
-    this.#messages.push(listener)
+    this.#messageListeners.push(listener)
   }
 
   onHalfClose(listener: () => void): void {
-    this.#halfCloses.push(listener)
+    this.#halfCloseListeners.push(listener)
   }
 
   onFlush(listener: (bytes: number) => void): void {
-    this.#flushes.push(listener)
+    this.#flushListeners.push(listener)
   }
 
   onClose(listener: () => void): void {
-    this.#closes.push(listener)
+    this.#closeListeners.push(listener)
   }
 
   pause(): void {
@@ -108,12 +108,12 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   }
 
   send(message: In): void {
-    for (const listener of this.#messages) listener(message)
+    for (const listener of this.#messageListeners) listener(message)
   }
 
   /** Signals that the client will send no more messages. */
   halfClose(): void {
-    for (const listener of this.#halfCloses) listener()
+    for (const listener of this.#halfCloseListeners) listener()
   }
 
   /** Flushes all written messages to the client, and returns them. */
@@ -121,13 +121,13 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
     const taken = this.written.splice(0)
     for (const { message, bytes } of taken) {
       this.received.push(message)
-      for (const listener of this.#flushes) listener(bytes)
+      for (const listener of this.#flushListeners) listener(bytes)
     }
     return taken.map(({ message }) => message)
   }
 
   disconnect(): void {
     this.written.length = 0
-    for (const listener of this.#closes) listener()
+    for (const listener of this.#closeListeners) listener()
   }
 }

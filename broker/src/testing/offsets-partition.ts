@@ -171,7 +171,7 @@ export interface WaitingMember {
 }
 
 /** Starts a leader with one group member. The member owns all partitions, and has a delayed heartbeat pending. */
-export async function withWaiting(maxWaitMs?: number): Promise<WaitingMember> {
+export async function startWithWaitingMember(maxWaitMs?: number): Promise<WaitingMember> {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const replica = await openReplica(cluster, 1, clock)

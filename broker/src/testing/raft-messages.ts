@@ -68,9 +68,15 @@ export function anyMessage(route?: MessageRoute): fc.Arbitrary<Message<Buffer>> 
   const votes = { ...envelope, commit: position, commitTerm: term }
   return fc.oneof(
     anyAppend(envelope),
-    typed('append-accepted', { ...envelope, end: position }),
-    typed('append-rejected', { ...envelope, prev: position, hint: position, hintTerm: term, unconfigured: flag }),
-    typed('append-rejected', {
+    anyMessageOfType('append-accepted', { ...envelope, end: position }),
+    anyMessageOfType('append-rejected', {
+      ...envelope,
+      prev: position,
+      hint: position,
+      hintTerm: term,
+      unconfigured: flag,
+    }),
+    anyMessageOfType('append-rejected', {
       ...envelope,
       prev: position,
       hint: position,
@@ -78,27 +84,27 @@ export function anyMessage(route?: MessageRoute): fc.Arbitrary<Message<Buffer>> 
       unconfigured: flag,
       recovery: fc.integer({ min: 1, max: 2 ** 31 }),
     }),
-    typed('stale-term', envelope),
-    typed('heartbeat', { ...envelope, commit: position, readRound: position }),
-    typed('heartbeat-response', { ...envelope, readRound: position }),
-    typed('quiesce', { ...envelope, end: position, endTerm: term }),
-    typed('vote-request', { ...votes, lastEnd: position, lastTerm: term, transfer: flag }),
-    typed('pre-vote-request', { ...votes, lastEnd: position, lastTerm: term, transfer: flag }),
-    typed('vote-response', { ...votes, granted: flag }),
-    typed('vote-response', { ...votes, granted: fc.constant(false), provisional: fc.constant(true) }),
-    typed('pre-vote-response', { ...votes, granted: flag }),
-    typed('snapshot', { ...envelope, snapshot: anySnapshot() }),
-    typed('timeout-now', envelope),
-    typed('transfer-request', { ...envelope, target: node }),
-    typed('forward-proposal', {
+    anyMessageOfType('stale-term', envelope),
+    anyMessageOfType('heartbeat', { ...envelope, commit: position, readRound: position }),
+    anyMessageOfType('heartbeat-response', { ...envelope, readRound: position }),
+    anyMessageOfType('quiesce', { ...envelope, end: position, endTerm: term }),
+    anyMessageOfType('vote-request', { ...votes, lastEnd: position, lastTerm: term, transfer: flag }),
+    anyMessageOfType('pre-vote-request', { ...votes, lastEnd: position, lastTerm: term, transfer: flag }),
+    anyMessageOfType('vote-response', { ...votes, granted: flag }),
+    anyMessageOfType('vote-response', { ...votes, granted: fc.constant(false), provisional: fc.constant(true) }),
+    anyMessageOfType('pre-vote-response', { ...votes, granted: flag }),
+    anyMessageOfType('snapshot', { ...envelope, snapshot: anySnapshot() }),
+    anyMessageOfType('timeout-now', envelope),
+    anyMessageOfType('transfer-request', { ...envelope, target: node }),
+    anyMessageOfType('forward-proposal', {
       ...envelope,
       length: position,
       bytes: position,
       data: fc.option(bytes),
       change: fc.option(change),
     }),
-    typed('read-request', { ...envelope, context }),
-    typed('read-response', { ...envelope, context, position }),
+    anyMessageOfType('read-request', { ...envelope, context }),
+    anyMessageOfType('read-response', { ...envelope, context, position }),
   )
 }
 
@@ -106,7 +112,7 @@ type Arbitraries<T> = { [K in keyof T]: fc.Arbitrary<T[K]> }
 /** The member of the message union for type `T`. Unlike `Extract`, it also finds a member that covers several types. */
 type OfType<T, M = Message<Buffer>> = M extends { readonly type: infer U } ? (T extends U ? M : never) : never
 
-function typed<T extends Message<Buffer>['type']>(
+function anyMessageOfType<T extends Message<Buffer>['type']>(
   type: T,
   fields: Arbitraries<Omit<OfType<T>, 'type'>>,
 ): fc.Arbitrary<Message<Buffer>> {

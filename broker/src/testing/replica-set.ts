@@ -41,7 +41,7 @@ export const REPLICA_DIRECTORY = '/data/topics/orders-0'
 
 const TICK_MS = 100
 /** Time until brokers detect that they cannot reach each other. */
-const SILENCE_MS = 1000
+const CUT_DETECTION_MS = 1000
 
 export interface ReplicaSetOptions {
   /** Brokers that hold the partition from the beginning, the preferred leader first. */
@@ -87,7 +87,7 @@ export class ReplicaSet {
   readonly #options: ReplicaSetOptions
   readonly #initialVoters: readonly ReplicaId[]
   readonly #cuts = new Map<string, Cut>()
-  #wire: Message<Buffer>[] = []
+  #queuedMessages: Message<Buffer>[] = []
 
   private constructor(options: ReplicaSetOptions) {
     this.#options = options
@@ -149,7 +149,7 @@ export class ReplicaSet {
     const host = this.host(brokerId)
     const environment: PartitionContext = await this.#environment(host, (message) => {
       // Code of a crashed broker may still be running. Drop the messages that it sends.
-      if (host.environment === environment) this.#wire.push(onTheWire(message))
+      if (host.environment === environment) this.#queuedMessages.push(copyAsReceived(message))
     })
     host.environment = environment
     for (const other of this.hosts.values()) {
@@ -215,14 +215,14 @@ export class ReplicaSet {
   /** Delivers messages until there are none. */
   async deliver(): Promise<void> {
     await turn()
-    for (let round = 0; round < 200 && this.#wire.length > 0; round++) await this.deliverOnce()
+    for (let round = 0; round < 200 && this.#queuedMessages.length > 0; round++) await this.deliverOnce()
   }
 
   /** Runs one delivery round, for the messages that are queued now. */
   async deliverOnce(): Promise<void> {
     const { delayRate = 0 } = this.#options
-    for (const message of this.#wire.splice(0)) {
-      if (delayRate > 0 && this.random() < delayRate) this.#wire.push(message)
+    for (const message of this.#queuedMessages.splice(0)) {
+      if (delayRate > 0 && this.random() < delayRate) this.#queuedMessages.push(message)
       else this.#deliver(message)
     }
     await turn()
@@ -328,17 +328,17 @@ export class ReplicaSet {
     host.environment?.ticks.stop()
     host.environment?.flushedEnds.stop()
     host.environment = null
-    this.#wire = this.#wire.filter(({ from }) => brokerOfNode(from) !== host.brokerId)
+    this.#queuedMessages = this.#queuedMessages.filter(({ from }) => brokerOfNode(from) !== host.brokerId)
     for (const other of this.hosts.values()) other.environment?.groups.peerLost(host.brokerId)
   }
 
   /**
-   * Reports the peer as lost once a link has been cut for `SILENCE_MS`, as the real network does. An idle Raft group
+   * Reports the peer as lost once a link has been cut for `CUT_DETECTION_MS`, as the real network does. An idle Raft group
    * sends no messages, so it would not detect the cut by itself.
    */
   #noticeCuts(): void {
     for (const cut of this.#cuts.values()) {
-      if (cut.isNoticed || this.clock.monotonicMs() - cut.sinceMs < SILENCE_MS) continue
+      if (cut.isNoticed || this.clock.monotonicMs() - cut.sinceMs < CUT_DETECTION_MS) continue
       cut.isNoticed = true
       this.#notifyBoth(cut.brokerIds, (groups, other) => groups.peerLost(other))
     }
@@ -421,7 +421,7 @@ function linkOf(a: number, b: number): string {
 }
 
 /** Returns the message as its receiver gets it: a copy whose entries are decoded from their batches. */
-function onTheWire(message: Message<Buffer>): Message<Buffer> {
+function copyAsReceived(message: Message<Buffer>): Message<Buffer> {
   if (message.type !== 'append') return structuredClone(message)
   const bytes = Buffer.concat(message.entries.map(({ data }) => data!))
   const { entries: _, ...header } = message

@@ -19,7 +19,7 @@ class Writer {
   readonly acknowledged = new Map<number, number>()
   /** Violations found so far. */
   readonly failures: string[] = []
-  #next = 0
+  #nextSequence = 0
   #inFlight = 0
   /** Incremented at each resend. Responses to earlier attempts are ignored, because their batches are sent again. */
   #attempt = 0
@@ -35,9 +35,9 @@ class Writer {
       this.#resend = false
       this.#attempt++
       this.#inFlight = 0
-      this.#next = this.acknowledged.size
+      this.#nextSequence = this.acknowledged.size
     }
-    while (this.#inFlight < IN_FLIGHT_MAX && this.#next < batchCount && !this.#resend)
+    while (this.#inFlight < IN_FLIGHT_MAX && this.#nextSequence < batchCount && !this.#resend)
       this.#sendNext(partition, valueBytes)
   }
 
@@ -47,7 +47,7 @@ class Writer {
   }
 
   #sendNext(partition: Partition, valueBytes: number): void {
-    const sequence = this.#next++
+    const sequence = this.#nextSequence++
     const attempt = this.#attempt
     this.#inFlight++
     const { producerId } = this
@@ -75,7 +75,7 @@ export class SetWorkload {
   readonly #writers: readonly Writer[]
   readonly #batchCount: number
   readonly #valueBytes: number
-  #servedBy: Partition | null = null
+  #lastLeader: Partition | null = null
 
   constructor(set: ReplicaSet, options: { batchCount: number; writerCount?: number; valueBytes?: number }) {
     this.#set = set
@@ -97,8 +97,8 @@ export class SetWorkload {
     const { leaderId } = this.#set
     if (leaderId === null) return
     const leader = this.#set.at(leaderId)
-    if (leader !== this.#servedBy) for (const writer of this.#writers) writer.onLeaderChanged()
-    this.#servedBy = leader
+    if (leader !== this.#lastLeader) for (const writer of this.#writers) writer.onLeaderChanged()
+    this.#lastLeader = leader
     for (const writer of this.#writers) {
       assert.deepEqual(writer.failures, [])
       writer.send(leader, this.#batchCount, this.#valueBytes)

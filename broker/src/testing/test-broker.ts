@@ -62,14 +62,14 @@ export async function startTestBroker(options: TestBrokerOptions = {}): Promise<
   }
   const clock = new ShiftedClock(options.dependencies?.clock ?? SYSTEM_CLOCK)
   const start = (port: number): Promise<Broker> => {
-    const quiet = {
+    const testDefaults = {
       'peer.listen': '127.0.0.1:0',
       'log.level': 'silent',
       'reflection.enabled': false,
       'shutdown.grace.ms': 2000,
     }
     const given = Object.entries(options.settings ?? {}).filter(([, value]) => value !== undefined)
-    const flags = { ...quiet, ...Object.fromEntries(given), 'data.dir': dataDir }
+    const flags = { ...testDefaults, ...Object.fromEntries(given), 'data.dir': dataDir }
     return Broker.start(loadConfig({ flags: { listen: `127.0.0.1:${port}`, ...flags } }), {
       ...options.dependencies,
       clock,

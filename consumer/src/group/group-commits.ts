@@ -77,7 +77,7 @@ export class GroupCommits {
   readonly #partitions: ReadonlyMap<string, GroupPartition>
   readonly #emit: EmitEvent<GroupSubscriptionEvents>
   /** The last commit in the chain. Commits are serialized, so that none overtakes an older one. */
-  #last: Promise<unknown> = Promise.resolve()
+  #lastCommit: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | null = null
   #isCommitting = false
   #isStopped = false
@@ -150,8 +150,8 @@ export class GroupCommits {
    * @param timeoutMs counted from the end of that wait. Offsets not committed by then get an error.
    */
   commit(gather: () => readonly PartitionCommit[], timeoutMs: number): Promise<CommitOutcome[]> {
-    const outcomes = this.#last.then(() => this.#commitNow(gather(), performance.now() + timeoutMs))
-    this.#last = outcomes
+    const outcomes = this.#lastCommit.then(() => this.#commitNow(gather(), performance.now() + timeoutMs))
+    this.#lastCommit = outcomes
     return outcomes
   }
 

@@ -31,7 +31,7 @@ export class GroupSession<K, V> {
    * The trackers of lost partitions whose stalled handlers are still running. The member rejoins the group when this
    * set is empty.
    */
-  readonly #stalled = new Set<OffsetTracker>()
+  readonly #stalledTrackers = new Set<OffsetTracker>()
   readonly #unattended: UnattendedPartitions<PartitionState>
   /** Set when the member has left because its records were not read. It rejoins when the application reads again. */
   #awaitsReader = false
@@ -137,7 +137,7 @@ export class GroupSession<K, V> {
     if (state.onlyReturned && tracker.unfinishedCount <= UNFINISHED_MAX / 2) {
       this.#context.core.setOnlyReturned(state, false)
     }
-    if (tracker.processing.size > 0 || !this.#stalled.delete(tracker) || this.#stalled.size > 0) return
+    if (tracker.processing.size > 0 || !this.#stalledTrackers.delete(tracker) || this.#stalledTrackers.size > 0) return
     this.member.dispatch((membership, nowMs) => membership.rejoin(nowMs))
   }
 
@@ -194,7 +194,7 @@ export class GroupSession<K, V> {
     const [first] = hanging
     if (first === undefined || this.ended.aborted) return
     const partitions = [...new Set(hanging.map(([partition]) => partition))]
-    for (const { tracker } of partitions) if (tracker !== null) this.#stalled.add(tracker)
+    for (const { tracker } of partitions) if (tracker !== null) this.#stalledTrackers.add(tracker)
     const [{ name }, { offset }] = first
     const text = `a handler has been at offset ${offset} of ${name.topic}-${name.partition} for ${maxProcessingTimeMs} ms`
     const hint = 'Find out what the handler waits for, or raise maxProcessingTimeMs.'

@@ -265,11 +265,11 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    */
   close(options: CloseOptions = {}): Promise<void> {
     const isWithin = this.isCalledWithin(this.close)
-    const closing = this.#closeIn(options)
+    const closing = this.#closeWithOptions(options)
     return isWithin ? Promise.race([closing, Promise.resolve()]) : closing
   }
 
-  async #closeIn(options: CloseOptions): Promise<void> {
+  async #closeWithOptions(options: CloseOptions): Promise<void> {
     const timeoutMs = closeTimeoutOf(options)
     if (timeoutMs !== undefined) this.#closeTimeoutMs = timeoutMs
     if (this.#closing !== null && timeoutMs !== undefined) void this.#session.close(timeoutMs)

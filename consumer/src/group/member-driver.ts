@@ -19,7 +19,7 @@ const HEARTBEAT_TIMEOUT_MIN_MS = 10_000
  * Fraction of the timeout for which the coordinator may hold a heartbeat. The rest is for the coordinator lookup and
  * the network.
  */
-const HOLD_FRACTION = 0.5
+const LONG_POLL_FRACTION = 0.5
 
 export class MemberDriver {
   readonly client: Client
@@ -187,7 +187,7 @@ export class MemberDriver {
       ...(heartbeat.isFull ? { subscription: subscriptionOf(this.#options, client.options.clientId) } : {}),
       ...(heartbeat.owned === null ? {} : { owned: { partitions: byTopic(heartbeat.owned) } }),
       stalls: isLeave ? [] : this.#stalls(),
-      maxWaitMs: isLeave ? 0 : Math.floor(timeoutMs * HOLD_FRACTION),
+      maxWaitMs: isLeave ? 0 : Math.floor(timeoutMs * LONG_POLL_FRACTION),
     }
     const response = await client.groups.call(group, GroupsService.heartbeat, request, {
       signal,

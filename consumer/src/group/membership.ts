@@ -50,7 +50,7 @@ const REVOCATION_FRACTION = 0.8
 const RELEASE_SLACK_MS = 5_000
 
 /** Errors that mean the coordinator does not know this member under this epoch. */
-const FENCED: ReadonlySet<ErrorName> = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER_ID'] as const)
+const FENCED_ERRORS: ReadonlySet<ErrorName> = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER_ID'] as const)
 
 export class Membership {
   readonly #settings: MembershipSettings
@@ -116,7 +116,7 @@ export class Membership {
   start(nowMs: number): MemberEffect[] {
     invariant(this.#stage === 'out', () => `start of a member that is ${this.#stage}`)
     this.#join(nowMs)
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   tick(nowMs: number): MemberEffect[] {
@@ -126,12 +126,12 @@ export class Membership {
       this.#lose(late, new StratalogError('REQUEST_TIMED_OUT', text))
       this.#isUrgent = true
     }
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   heartbeatNow(nowMs: number): MemberEffect[] {
     this.#isUrgent = true
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   /**
@@ -143,7 +143,7 @@ export class Membership {
     if (!this.#isSuspended) this.#effects.push({ kind: 'suspend' })
     this.#isSuspended = true
     this.#isUrgent = true
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   onHeartbeatResponse(id: number, response: HeartbeatResponse, nowMs: number): MemberEffect[] {
@@ -174,7 +174,7 @@ export class Membership {
       if (this.#goal === 'member') this.#reconcile(nowMs)
     }
     this.#resume()
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   failed(id: number, error: StratalogError, nowMs: number): MemberEffect[] {
@@ -183,7 +183,7 @@ export class Membership {
     if (this.#stage === 'leaving') return this.#afterLeaving(nowMs)
     this.#isFullDue = true
     const { code } = error
-    if (this.#stage === 'in' && (FENCED.has(code) || code === 'UNRELEASED_INSTANCE_ID')) {
+    if (this.#stage === 'in' && (FENCED_ERRORS.has(code) || code === 'UNRELEASED_INSTANCE_ID')) {
       this.#fence(error, nowMs)
     } else if (!this.#isTransient(error, nowMs)) {
       this.#lose([...this.#owned.values()], error)
@@ -194,21 +194,21 @@ export class Membership {
       this.#failureCount++
       this.#heartbeatDueMs = nowMs + backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#settings.random)
     }
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   finished(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
     this.#advance(partitions, 'finishing', 'committing')
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   committed(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
     this.#advance(partitions, 'committing', 'releasing')
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   released(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
-    const again: MemberPartition[] = []
+    const reassigned: MemberPartition[] = []
     for (const partition of partitions) {
       const key = partitionKey(partition)
       if (this.#owned.get(key)?.phase !== 'releasing') continue
@@ -216,14 +216,14 @@ export class Membership {
       if (this.#goal === 'member' && this.#target.has(key)) {
         // It was reassigned to this member before the release was reported to the coordinator.
         this.#own(partition)
-        again.push(partition)
+        reassigned.push(partition)
       } else {
         this.#ownedChanged()
         this.#isUrgent = true
       }
     }
-    if (again.length > 0) this.#effects.push({ kind: 'assign', partitions: again })
-    return this.#settle(nowMs)
+    if (reassigned.length > 0) this.#effects.push({ kind: 'assign', partitions: reassigned })
+    return this.#flushEffects(nowMs)
   }
 
   /**
@@ -239,7 +239,7 @@ export class Membership {
       reason,
     )
     this.#revoke([...this.#owned.values()], nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_FRACTION)
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   rejoin(nowMs: number): MemberEffect[] {
@@ -247,7 +247,7 @@ export class Membership {
     this.#goal = 'member'
     if (this.#stage === 'out') this.#join(nowMs)
     else if (this.#stage === 'in') this.#reconcile(nowMs)
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   /**
@@ -257,14 +257,14 @@ export class Membership {
     if (this.#goal === 'end') return []
     this.#goal = 'end'
     this.#revoke([...this.#owned.values()], nowMs + withinMs)
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   /** Handles the timeout of `close`: the remaining partitions are lost, and the member leaves. */
   abandonRemaining(reason: StratalogError, nowMs: number): MemberEffect[] {
     this.#goal = 'end'
     this.#lose([...this.#owned.values()], reason)
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   get #isSending(): boolean {
@@ -354,7 +354,10 @@ export class Membership {
     }
     // CANCELLED means that no response arrived in time.
     return (
-      error.retriable || FENCED.has(error.code) || error.code === 'UNKNOWN_SERVER_ERROR' || error.code === 'CANCELLED'
+      error.retriable ||
+      FENCED_ERRORS.has(error.code) ||
+      error.code === 'UNKNOWN_SERVER_ERROR' ||
+      error.code === 'CANCELLED'
     )
   }
 
@@ -363,11 +366,11 @@ export class Membership {
     this.#memberEpoch = 0
     this.#mayBeRegistered = false
     if (this.#goal === 'member') this.#join(nowMs)
-    return this.#settle(nowMs)
+    return this.#flushEffects(nowMs)
   }
 
   /** Starts leaving or sends a heartbeat if either is due. @returns all pending effects. */
-  #settle(nowMs: number): MemberEffect[] {
+  #flushEffects(nowMs: number): MemberEffect[] {
     if (this.#goal !== 'member' && this.#owned.size === 0 && this.#isSending) this.#leave()
     if (this.#goal === 'end' && this.#stage === 'out') {
       this.#stage = 'done'

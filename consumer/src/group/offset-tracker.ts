@@ -222,7 +222,7 @@ export class OffsetTracker {
 
   settled(entry: DeliveredEntry, wasAbandoned: boolean): void {
     const wasProcessing = this.#processing.delete(entry)
-    if (wasAbandoned && this.#holds(entry)) this.#listener.onLateFinish?.(entry)
+    if (wasAbandoned && this.#isTracked(entry)) this.#listener.onLateFinish?.(entry)
     if (wasProcessing && entry.state === 'abandoned') {
       this.#listener.onAbandoned?.(entry)
       entry.finishBelow(this.#confirmedOffset)
@@ -232,7 +232,7 @@ export class OffsetTracker {
   }
 
   finishPart(entry: DeliveredEntry, offset: number): void {
-    if (!this.#holds(entry)) return
+    if (!this.#isTracked(entry)) return
     const isAbandoned = entry.state === 'abandoned'
     if (isAbandoned) this.#listener.onLateFinish?.(entry)
     entry.offset = offset
@@ -242,7 +242,7 @@ export class OffsetTracker {
   }
 
   /** Whether the entry is still tracked; false for entries from before a rewind. */
-  #holds(entry: DeliveredEntry): boolean {
+  #isTracked(entry: DeliveredEntry): boolean {
     return this.#entries[this.#search(entry.offset)] === entry
   }
 

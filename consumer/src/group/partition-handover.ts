@@ -110,7 +110,7 @@ export class PartitionHandover {
 
   resume(): void {
     this.#endSuspension()
-    for (const partition of this.#partitions.values()) this.#deliver(partition)
+    for (const partition of this.#partitions.values()) this.#resumeDelivery(partition)
   }
 
   stop(): void {
@@ -181,7 +181,7 @@ export class PartitionHandover {
     this.#suspension = null
   }
 
-  #deliver({ state, isReady, leaving }: GroupPartition): void {
+  #resumeDelivery({ state, isReady, leaving }: GroupPartition): void {
     if (state === null || !isReady || leaving.aborted || this.#suspension !== null) return
     this.#context.core.endHalt(state)
   }
@@ -220,10 +220,10 @@ export class PartitionHandover {
     }
     if (started.length === 0) return
     fetcher.attachDetached()
-    void this.#announce(started)
+    void this.#callOnAssigned(started)
   }
 
-  async #announce(started: readonly GroupPartition[]): Promise<void> {
+  async #callOnAssigned(started: readonly GroupPartition[]): Promise<void> {
     const { options, control, emit, onFailed } = this.#context
     try {
       await this.#runHook(async () => {
@@ -235,7 +235,7 @@ export class PartitionHandover {
         if (!options.autoCommit && options.from?.kind === 'latest') this.commits.commitStarts(partitions)
         for (const partition of partitions) {
           partition.isReady = true
-          this.#deliver(partition)
+          this.#resumeDelivery(partition)
         }
         emit('assigned', names)
       })

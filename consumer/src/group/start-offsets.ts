@@ -146,7 +146,7 @@ export class StartOffsets {
         if (isRetriable || isUnknownTopic(error)) retries.push(partition)
         else located.push(failed(partition, error))
       }
-      const open: GroupPartition[] = []
+      const withoutOffset: GroupPartition[] = []
       const results = await this.#fetchCommitted(due, signal)
       for (const partition of due) {
         const result = results instanceof StratalogError ? undefined : results.get(partition.key)
@@ -154,7 +154,7 @@ export class StartOffsets {
         if (error) {
           onError(partition, error, retryKind(error) !== 'final')
         } else if (result === undefined || result.offset === null) {
-          open.push(partition)
+          withoutOffset.push(partition)
         } else {
           partition.interrupted = result.interruption
           const start = { offset: result.offset, leaderEpoch: result.leaderEpoch ?? -1 }
@@ -163,10 +163,10 @@ export class StartOffsets {
       }
       if (located.length > 0) onStart(located)
       located = []
-      const plans = open.length === 0 ? [] : await this.#plan(open, signal)
+      const plans = withoutOffset.length === 0 ? [] : await this.#plan(withoutOffset, signal)
       if (signal.aborted) return
       for (const [index, planned] of plans.entries()) {
-        const partition = open[index]!
+        const partition = withoutOffset[index]!
         const start = { offset: planned instanceof StratalogError ? 0 : planned.offset, leaderEpoch: -1 }
         if (planned instanceof StratalogError) onError(partition, planned, planned.retriable)
         else located.push({ partition, start, committed: null, planned, error: null })

@@ -4,10 +4,10 @@
  */
 import { runInNewContext } from 'node:vm'
 
-const TIME_MS = 50
+const MATCH_TIMEOUT_MS = 50
 
 /** Whether a pattern in RE2 syntax fully matches one of the names; true if JavaScript cannot decide. */
-export function matchesAny(pattern: string, names: readonly string[], timeoutMs: number = TIME_MS): boolean {
+export function matchesAny(pattern: string, names: readonly string[], timeoutMs: number = MATCH_TIMEOUT_MS): boolean {
   const flags = /^\(\?([ims]+)\)/.exec(pattern)
   const source = pattern.slice(flags?.[0].length ?? 0).replaceAll('(?P<', '(?<')
   // JavaScript misreads classes such as [[:alpha:]]. Other unsupported syntax is an error under the `u` flag.

@@ -10,7 +10,7 @@ import { Latch } from '../change-signal.ts'
 /** Resolves if the cluster responds. */
 export type Probe = (signal: AbortSignal) => Promise<unknown>
 
-const PROBE_MS = 250
+const PROBE_INTERVAL_MS = 250
 
 export class CloseDeadline {
   readonly #probe: Probe
@@ -26,10 +26,10 @@ export class CloseDeadline {
   constructor(timeoutMs: number | undefined, probe: Probe) {
     this.#probe = probe
     this.#time = new ClosingTime(timeoutMs, {
-      silentMs: () => this.#silentTicks * PROBE_MS,
+      silentMs: () => this.#silentTicks * PROBE_INTERVAL_MS,
       onOver: this.#expired.finish,
     })
-    if (timeoutMs === undefined) this.#timer = setInterval(() => void this.#tick(), PROBE_MS)
+    if (timeoutMs === undefined) this.#timer = setInterval(() => void this.#tick(), PROBE_INTERVAL_MS)
   }
 
   shorten(timeoutMs: number | undefined): void {

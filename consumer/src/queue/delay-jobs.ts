@@ -33,8 +33,8 @@ const JOB_OVERHEAD_BYTES = 200
  */
 const PENDING_MS_MAX = 120_000
 /** Maximum time for retries. It must stay below the five minutes for which the broker deduplicates a request. */
-const RETRY_MS_MAX = 120_000
-const NO_COORDINATOR: ReadonlySet<ErrorName> = new Set([
+const RETRY_TIMEOUT_MS_MAX = 120_000
+const NO_COORDINATOR_ERRORS: ReadonlySet<ErrorName> = new Set([
   'COORDINATOR_LOAD_IN_PROGRESS',
   'COORDINATOR_NOT_AVAILABLE',
   'NOT_COORDINATOR',
@@ -73,8 +73,8 @@ async function send(
   const isSchedule = timing.everyMs > 0 || timing.cron !== ''
   const isIdempotent = isDeduplicated || timing.unlessPut || (isSchedule && timing.id !== '')
   const mayRetry = (error: StratalogError): boolean =>
-    isIdempotent ? error.retriable : isUnsent(error) || NO_COORDINATOR.has(error.code)
-  const retryTimeoutMs = Math.min(client.options.requestTimeoutMs, RETRY_MS_MAX)
+    isIdempotent ? error.retriable : isUnsent(error) || NO_COORDINATOR_ERRORS.has(error.code)
+  const retryTimeoutMs = Math.min(client.options.requestTimeoutMs, RETRY_TIMEOUT_MS_MAX)
   const untilMs = performance.now() + PENDING_MS_MAX
   for (;;) {
     const call = () => client.call(QueuesService.delayJobs, request, { signal })

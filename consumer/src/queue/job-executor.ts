@@ -33,7 +33,8 @@ export class JobExecutor<T> {
   /** Resolves with the handler's result. Errors: the handler's; HANDLER_TIMED_OUT. */
   async handle(job: Job<T>, message: JobMessage, outputs: JobOutputs | null): Promise<unknown> {
     let isFinished = false
-    const call = (): unknown => (this.#options.timeoutMs === 0 ? this.#call(job, outputs) : this.#timed(job, outputs))
+    const call = (): unknown =>
+      this.#options.timeoutMs === 0 ? this.#call(job, outputs) : this.#callWithTimeout(job, outputs)
     try {
       const work = isHandlerTraced() ? () => traceHandler(this.#context, message, job, call) : call
       return await callWithin(this.#context.scope, () => isFinished, work)
@@ -95,7 +96,7 @@ export class JobExecutor<T> {
     return result
   }
 
-  async #timed(job: Job<T>, outputs: JobOutputs | null): Promise<unknown> {
+  async #callWithTimeout(job: Job<T>, outputs: JobOutputs | null): Promise<unknown> {
     const { timeoutMs } = this.#options
     const { queue } = this.#context
     const timeout = withResolvers<never>()

@@ -33,8 +33,8 @@ export class JobLocks {
 
   /** Marks jobs as lost after the broker has reclaimed them. */
   expire(deliveries: readonly JobDelivery[]): void {
-    const names = new Set(deliveries.map(nameOf))
-    const lost = [...this.#held].filter(({ delivery }) => names.has(nameOf(delivery)))
+    const names = new Set(deliveries.map(deliveryKey))
+    const lost = [...this.#held].filter(({ delivery }) => names.has(deliveryKey(delivery)))
     this.#lose(lost, 'the lock expired, or the job was removed, before the job was acknowledged')
   }
 
@@ -61,6 +61,6 @@ export class JobLocks {
   }
 }
 
-function nameOf({ partition, offset, attempt, epoch }: JobDelivery): string {
+function deliveryKey({ partition, offset, attempt, epoch }: JobDelivery): string {
   return `${partition ?? 0}/${offset ?? 0}/${attempt ?? 0}/${epoch ?? 0}`
 }

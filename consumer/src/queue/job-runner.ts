@@ -31,7 +31,7 @@ export interface RunnerContext<T> extends ExecutorContext {
 const STORING_MAX = { count: 1000, factor: 16 }
 /** The most jobs that a worker may request. */
 const WANT_MAX = 10_000
-const STUCK_MS = 100
+const STUCK_CHECK_INTERVAL_MS = 100
 /**
  * Maximum time for starting handlers within one event loop turn. Without it, synchronous handlers would block lock
  * renewals and the sending of results.
@@ -77,7 +77,7 @@ export class JobRunner<T> {
   async run(): Promise<void> {
     const { client } = this.#context
     const stopListening = onAbort(this.#options.signal, () => void this.#stopOnSignal())
-    const checks = setInterval(() => this.#prefetch.giveBackIfStuck(), STUCK_MS).unref()
+    const checks = setInterval(() => this.#prefetch.giveBackIfStuck(), STUCK_CHECK_INTERVAL_MS).unref()
     try {
       if (client.closed) throw client.closing.reason
       if (this.#stopping === null) {
@@ -189,7 +189,7 @@ export class JobRunner<T> {
    * Called before each handler. If the current event loop turn has exceeded TURN_MS_MAX, suspends the runner until the
    * next turn.
    */
-  #countTurn(nowMs: number): void {
+  #yieldIfTurnTooLong(nowMs: number): void {
     if (this.#turnStartMs === null) {
       this.#turnStartMs = nowMs
       setImmediate(() => {
@@ -207,7 +207,7 @@ export class JobRunner<T> {
     const job = new Job(this.#origin, message)
     const outputs = this.#series?.begin(job) ?? null
     const startMs = performance.now()
-    this.#countTurn(startMs)
+    this.#yieldIfTurnTooLong(startMs)
     let stored: Promise<void> | null = null
     try {
       const result = await this.#executor.handle(job, message, outputs)

@@ -29,7 +29,7 @@ interface Waiter {
 
 const FEATURE_LEVEL = 3
 /** A queue that is in use notices new partitions and settings after about this time. */
-const REFRESH_MS = 1000
+const REFRESH_INTERVAL_MS = 1000
 const IDLE_MS = 4000
 const READY = Promise.resolve()
 
@@ -147,7 +147,7 @@ export class QueueSetup {
   #refreshIfDue(): void {
     const nowMs = performance.now()
     if (nowMs < this.#nextRefreshMs) return
-    this.#nextRefreshMs = nowMs + REFRESH_MS
+    this.#nextRefreshMs = nowMs + REFRESH_INTERVAL_MS
     this.#calls.client.metadata.refresh([this.#name]).catch(() => undefined)
   }
 
@@ -192,7 +192,7 @@ export class QueueSetup {
     }
     this.#topic = topic
     this.#featureLevel = response.featureLevel
-    this.#nextRefreshMs = performance.now() + REFRESH_MS
+    this.#nextRefreshMs = performance.now() + REFRESH_INTERVAL_MS
     client.followBrokers(queue)
     for (const notice of layoutWarnings(this.#layout, response, topic))
       client.notices.reportOnce(notice.message, notice)

@@ -32,7 +32,7 @@ export interface WorkConnectionOptions {
   readonly onFailed: (error: StratalogError) => void
 }
 
-const CHECK_MS = 1000
+const CHECK_INTERVAL_MS = 1000
 
 export class WorkConnection {
   readonly #options: WorkConnectionOptions
@@ -100,7 +100,7 @@ export class WorkConnection {
       },
       onEnd: (error) => this.#onEnd(error ?? new StratalogError('NETWORK_EXCEPTION', 'the broker ended the stream')),
     })
-    this.#timer = setInterval(() => void this.#check(broker), CHECK_MS).unref()
+    this.#timer = setInterval(() => void this.#checkCoordinator(broker), CHECK_INTERVAL_MS).unref()
     onOpen(topicId)
   }
 
@@ -137,7 +137,7 @@ export class WorkConnection {
   }
 
   /** Closes the stream if its broker is silent and another broker has become the coordinator. */
-  async #check(broker: BrokerAddress): Promise<void> {
+  async #checkCoordinator(broker: BrokerAddress): Promise<void> {
     const { client, group } = this.#options
     const stream = this.#stream
     if (client.silentMs(broker) < DOUBT_SILENCE_MS) {

@@ -55,15 +55,15 @@ export function orderSplits(splits: readonly ReplaySplit[]): ReplaySplit[] {
   const byPartition = new Map<string, ReplaySplit[]>()
   for (const split of splits) {
     const key = `${split.topic}/${split.partition}`
-    const own = byPartition.get(key)
-    if (own === undefined) byPartition.set(key, [split])
-    else own.push(split)
+    const partitionSplits = byPartition.get(key)
+    if (partitionSplits === undefined) byPartition.set(key, [split])
+    else partitionSplits.push(split)
   }
-  for (const own of byPartition.values()) own.sort((a, b) => a.startOffset - b.startOffset)
+  for (const partitionSplits of byPartition.values()) partitionSplits.sort((a, b) => a.startOffset - b.startOffset)
   const order: ReplaySplit[] = []
   for (let round = 0; order.length < splits.length; round++) {
-    for (const own of byPartition.values()) {
-      const split = own[round]
+    for (const partitionSplits of byPartition.values()) {
+      const split = partitionSplits[round]
       if (split !== undefined) order.push(split)
     }
   }

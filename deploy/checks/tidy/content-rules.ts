@@ -31,20 +31,20 @@ export function missingCores(cores: Layers['cores']): string[] {
 
 /** Matches names of secrets. These must not be compared by `===` or `equals`, whose timing reveals how much matches. */
 const SECRET = String.raw`\b\w*(?:[pP]assword|[sS]ecret|[sS]toredKey|[sS]erverKey|[cC]lientKey|[pP]roof|[sS]ignature)`
-const QUICK_COMPARISONS: readonly RegExp[] = [
+const UNSAFE_COMPARISONS: readonly RegExp[] = [
   new RegExp(String.raw`${SECRET}\s*[!=]==(?!\s*(?:''|null\b|undefined\b))`),
   new RegExp(String.raw`[!=]==\s*(?:\w+\??\.)*${SECRET}\b(?!\.length)`),
   new RegExp(String.raw`${SECRET}\.equals\(|\.equals\((?:\w+\??\.)*${SECRET}\b`),
 ]
 
 /** Secrets that are compared by anything but `timingSafeEqual`. */
-export function quickSecretComparisons(files: readonly SourceFile[]): string[] {
+export function unsafeSecretComparisons(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path }) => !isTestFile(path))
     .flatMap(({ path, text }) =>
       text.split('\n').flatMap((line, index) => {
-        const isQuick = QUICK_COMPARISONS.some((pattern) => pattern.test(line))
-        return isQuick ? [`${path}:${index + 1} compares a secret: use timingSafeEqual`] : []
+        const isUnsafe = UNSAFE_COMPARISONS.some((pattern) => pattern.test(line))
+        return isUnsafe ? [`${path}:${index + 1} compares a secret: use timingSafeEqual`] : []
       }),
     )
 }

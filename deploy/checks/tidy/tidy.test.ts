@@ -9,7 +9,7 @@ import {
   longFiles,
   longFunctions,
   missingCores,
-  quickSecretComparisons,
+  unsafeSecretComparisons,
   unseededDraws,
 } from './content-rules.ts'
 import {
@@ -105,7 +105,7 @@ test('libraries use only APIs of the oldest supported Node', () => {
 
 test('secrets are compared in constant time', () => {
   const reachedByClients = /^(broker\/src\/(security|server|service)|proto\/client\/src)\//
-  none(quickSecretComparisons(sources.filter(({ path }) => reachedByClients.test(path))))
+  none(unsafeSecretComparisons(sources.filter(({ path }) => reachedByClients.test(path))))
   const lines = [
     'if (password === given)',
     "password === ''",
@@ -114,7 +114,7 @@ test('secrets are compared in constant time', () => {
     'a.equals(b.proof)',
   ]
   assert.deepEqual(
-    quickSecretComparisons([{ path: 'x.ts', text: lines.join('\n') }]).map((problem) => problem.split(' ')[0]),
+    unsafeSecretComparisons([{ path: 'x.ts', text: lines.join('\n') }]).map((problem) => problem.split(' ')[0]),
     ['x.ts:1', 'x.ts:3', 'x.ts:5'],
   )
 })

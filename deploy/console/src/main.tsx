@@ -2,11 +2,11 @@
 import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { ApiResponseError, callApi } from './api/client.ts'
-import { outage, retryWith } from './api/connection.ts'
+import { outage, setProbe } from './api/connection.ts'
 import { sessionError, setSession } from './api/session.ts'
 import { refreshAll } from './api/source.ts'
 import { Frame } from './frame/frame.tsx'
-import { followAddress } from './frame/router.ts'
+import { startRouter } from './frame/router.ts'
 import { listenToKeys } from './frame/shortcuts.ts'
 
 async function readSession(): Promise<void> {
@@ -17,9 +17,9 @@ async function readSession(): Promise<void> {
   }
 }
 
-followAddress()
+startRouter()
 listenToKeys()
-retryWith(readSession)
+setProbe(readSession)
 effect(() => {
   if (outage.value === null) void refreshAll()
 })

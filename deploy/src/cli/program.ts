@@ -62,17 +62,17 @@ export function createProgram(): Command {
     backupCommand(),
     restoreCommand(),
   ]) {
-    adopt(command, program)
+    inheritSettings(command, program)
     program.addCommand(command)
   }
   return program
 }
 
 /** Copies the parent's settings, such as error handling, to a command tree. `addCommand` does not do that. */
-function adopt(command: Command, parent: Command): void {
+function inheritSettings(command: Command, parent: Command): void {
   command.copyInheritedSettings(parent)
   command.helpCommand(false)
-  for (const child of command.commands) adopt(child, parent)
+  for (const child of command.commands) inheritSettings(child, parent)
 }
 
 function exitStatusHelp(): string {

@@ -36,7 +36,7 @@ const ADVICE = {
   listen: `it is a setting: settings: { listen: 'HOST:PORT' }`,
 }
 /** Settings that an option replaces, or that apply only to multi-broker clusters. */
-const REFUSED_SETTINGS: Readonly<Record<string, string>> = {
+const UNSUPPORTED_SETTINGS: Readonly<Record<string, string>> = {
   'data.dir': 'use the option folder',
   controllers: 'an embedded broker is standalone',
   join: 'an embedded broker is standalone',
@@ -47,7 +47,7 @@ const MIB = 1024 * 1024
 const MEMORY_BYTES = { default: 256 * MIB, min: 16 * MIB, max: 64 * 1024 * MIB }
 const PORT = { default: 0, min: 0, max: 65_535 }
 /** Segment size as a fraction of the memory limit. Retention frees memory in whole segments. */
-const SEGMENT_PART = 1 / 64
+const SEGMENT_FRACTION = 1 / 64
 const SEGMENT_BYTES_MIN = MIB
 /** The tail cache size for in-memory storage. It is small, because the log itself is already in memory. */
 const MEMORY_CACHE_BYTES = 4 * MIB
@@ -66,7 +66,7 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
       'omitted when folder is set, because the data is then on disk',
     )
   }
-  for (const [name, reason] of Object.entries(REFUSED_SETTINGS)) {
+  for (const [name, reason] of Object.entries(UNSUPPORTED_SETTINGS)) {
     if (settings[name] !== undefined) throw invalidOption(`settings['${name}']`, settings[name], `omitted: ${reason}`)
   }
   const memoryBytesMax = checkedInteger('memoryBytesMax', options.memoryBytesMax, MEMORY_BYTES)
@@ -98,7 +98,7 @@ function diskSettings(folder: string): Readonly<Record<string, string | boolean>
 function memorySettings(bytesMax: number): Readonly<Record<string, string | number>> {
   return {
     'tail.cache.bytes': MEMORY_CACHE_BYTES,
-    'topic.defaults.segment.bytes': Math.max(SEGMENT_BYTES_MIN, Math.floor(bytesMax * SEGMENT_PART)),
+    'topic.defaults.segment.bytes': Math.max(SEGMENT_BYTES_MIN, Math.floor(bytesMax * SEGMENT_FRACTION)),
     'topic.defaults.flush.policy': 'replicated',
   }
 }

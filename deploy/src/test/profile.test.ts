@@ -78,6 +78,8 @@ test('commands, options, their values and names are completed', async () => {
   assert.deepEqual(await completed('topic', 'describe', 'orders-'), ['orders-archive'])
   assert.deepEqual(await completed('topic', 'describe', 'orders', 'ord'), ['orders', 'orders-archive'])
   assert.deepEqual(await completed('topic', 'create', 'ord'), [])
+  await succeed('group', 'seek', 'billing', '--topic', 'orders', '--to', 'earliest', '--yes')
+  assert.deepEqual(await completed('group', 'describe', 'bil'), ['billing'])
   assert.deepEqual(await completed('topic', 'list', '--output', 'js'), ['json', 'jsonl'])
   assert.deepEqual(await completed('topic', 'list', '--inter'), ['--internal'])
   assert.deepEqual(await completed('topic', 'list', '--profile', 't'), ['test'])

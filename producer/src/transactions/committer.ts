@@ -48,7 +48,7 @@ export interface Commit {
 }
 
 /** The transaction was not committed and never will be. */
-interface Aborted {
+interface AbortedAttempt {
   readonly error: StratalogError
   /** The identity for the next attempt; `null` if another one must be acquired. */
   readonly next: TransactionIdentity | null
@@ -162,12 +162,15 @@ export class Committer {
     identity: TransactionIdentity,
     { offsets, signal }: Commit,
     startedMs: number,
-  ): Promise<Aborted | null> {
+  ): Promise<AbortedAttempt | null> {
     const { endRequests, identities, config, writers } = this.#options
     const groupIds = [...new Set(offsets.map(({ groupId }) => groupId))]
     try {
       const deadlineMs = startedMs + config.deliveryTimeoutMs
-      await withAbort(Promise.all([writer.written(), this.#stage(offsets, identity, deadlineMs, signal)]), signal)
+      await withAbort(
+        Promise.all([writer.written(), this.#stageOffsets(offsets, identity, deadlineMs, signal)]),
+        signal,
+      )
       throwIfAborted(signal)
     } catch (thrown) {
       const failure = asStratalogError(thrown)
@@ -187,13 +190,13 @@ export class Committer {
     }
     if (error.code === 'UNKNOWN_PRODUCER_ID') identities.forgetIdle()
     if (this.#isAborted(error, requestedMs)) return { error: abortedByCluster(error), next }
-    if (isUncertain) throw new TransactionOutcomeError(error, () => this.#outcome(ending, offsets, requestedMs))
+    if (isUncertain) throw new TransactionOutcomeError(error, () => this.#queryOutcome(ending, offsets, requestedMs))
     if (error.code === 'PRODUCER_FENCED') throw fenced('a newer writer has taken over', error)
     this.abort(writer, identity, groupIds, error)
     throw notCommitted(error)
   }
 
-  async #stage(
+  async #stageOffsets(
     offsets: readonly TransactionOffsets[],
     identity: TransactionIdentity,
     deadlineMs: number,
@@ -213,7 +216,7 @@ export class Committer {
     await independent
   }
 
-  async #outcome(
+  async #queryOutcome(
     ending: EndRequest,
     offsets: readonly TransactionOffsets[],
     requestedMs: number,
@@ -225,7 +228,7 @@ export class Committer {
       return 'committed'
     }
     if (error.code === 'PRODUCER_FENCED' || this.#isAborted(error, requestedMs)) return 'aborted'
-    throw new TransactionOutcomeError(error, () => this.#outcome(ending, offsets, requestedMs))
+    throw new TransactionOutcomeError(error, () => this.#queryOutcome(ending, offsets, requestedMs))
   }
 
   /**

@@ -27,7 +27,7 @@ interface PendingEnd {
   readonly settle: (ended: EndOutcome) => void
 }
 
-interface Lane {
+interface CoordinatorQueue {
   /** `null` = send to any broker. */
   readonly coordinatorId: number | null
   waiting: PendingEnd[]
@@ -54,7 +54,7 @@ const WAITING_ERRORS: ReadonlySet<ErrorName> = new Set([
   'OVERLOADED',
 ] as const)
 /** Errors that report the final outcome of the transaction. */
-const OUTCOMES: ReadonlySet<ErrorName> = new Set(['PRODUCER_FENCED', 'TRANSACTION_ABORTED'] as const)
+const FINAL_OUTCOME_ERRORS: ReadonlySet<ErrorName> = new Set(['PRODUCER_FENCED', 'TRANSACTION_ABORTED'] as const)
 
 export interface EndRequestsOptions {
   readonly calls: Pick<CoordinatorCalls, 'end'>
@@ -63,7 +63,7 @@ export interface EndRequestsOptions {
 
 export class EndRequests {
   readonly #options: EndRequestsOptions
-  readonly #lanes = new Map<number | null, Lane>()
+  readonly #queues = new Map<number | null, CoordinatorQueue>()
   readonly #pending = new Set<PendingEnd>()
   #lastResponseMs = 0
   #closed: StratalogError | null = null
@@ -113,38 +113,38 @@ export class EndRequests {
 
   #add(pending: PendingEnd, coordinatorId: number | null): void {
     if (!this.#pending.has(pending)) return
-    let lane = this.#lanes.get(coordinatorId)
-    if (lane === undefined) {
-      lane = { coordinatorId, waiting: [], callCount: 0, isFlushDue: false }
-      this.#lanes.set(coordinatorId, lane)
+    let queue = this.#queues.get(coordinatorId)
+    if (queue === undefined) {
+      queue = { coordinatorId, waiting: [], callCount: 0, isFlushDue: false }
+      this.#queues.set(coordinatorId, queue)
     }
-    lane.waiting.push(pending)
-    this.#scheduleFlush(lane)
+    queue.waiting.push(pending)
+    this.#scheduleFlush(queue)
   }
 
-  #scheduleFlush(lane: Lane): void {
-    if (lane.isFlushDue || lane.callCount >= CALLS_MAX) return
-    if (lane.waiting.length === 0) {
-      if (lane.callCount === 0) this.#lanes.delete(lane.coordinatorId)
+  #scheduleFlush(queue: CoordinatorQueue): void {
+    if (queue.isFlushDue || queue.callCount >= CALLS_MAX) return
+    if (queue.waiting.length === 0) {
+      if (queue.callCount === 0) this.#queues.delete(queue.coordinatorId)
       return
     }
-    lane.isFlushDue = true
+    queue.isFlushDue = true
     this.#options.environment.soon(() => {
-      lane.isFlushDue = false
-      lane.waiting = lane.waiting.filter((each) => this.#pending.has(each))
-      const due = takeCall(lane)
-      if (due.length > 0) void this.#send(lane, due)
-      this.#scheduleFlush(lane)
+      queue.isFlushDue = false
+      queue.waiting = queue.waiting.filter((each) => this.#pending.has(each))
+      const due = takeNextRequests(queue)
+      if (due.length > 0) void this.#send(queue, due)
+      this.#scheduleFlush(queue)
     })
   }
 
-  async #send(lane: Lane, due: readonly PendingEnd[]): Promise<void> {
+  async #send(queue: CoordinatorQueue, due: readonly PendingEnd[]): Promise<void> {
     const { calls, environment } = this.#options
-    const { coordinatorId } = lane
+    const { coordinatorId } = queue
     const remainingMs = Math.max(...due.map(({ deadlineMs }) => deadlineMs)) - environment.now()
     const timeoutMs = Math.min(coordinatorId === null ? ANY_BROKER_TIMEOUT_MS : COORDINATOR_TIMEOUT_MS, remainingMs)
     const requests = due.map(({ request }) => request)
-    lane.callCount++
+    queue.callCount++
     try {
       const results = await calls.end(requests, coordinatorId, Math.max(1, Math.ceil(timeoutMs)))
       this.#lastResponseMs = environment.now()
@@ -152,8 +152,8 @@ export class EndRequests {
     } catch (thrown) {
       this.#onCallFailed(due, asStratalogError(thrown))
     } finally {
-      lane.callCount--
-      this.#scheduleFlush(lane)
+      queue.callCount--
+      this.#scheduleFlush(queue)
     }
   }
 
@@ -164,7 +164,7 @@ export class EndRequests {
       this.#retry(pending, error, isWaiting ? coordinatorId : null)
       return
     }
-    const isKnown = error === null || OUTCOMES.has(error.code)
+    const isKnown = error === null || FINAL_OUTCOME_ERRORS.has(error.code)
     pending.settle({ error, next, isUncertain: !isKnown && pending.isUncertain })
   }
 
@@ -202,14 +202,14 @@ function isTransient(error: StratalogError): boolean {
 }
 
 /** Removes and returns the requests for the next call; at least one if any is waiting. */
-function takeCall(lane: Lane): PendingEnd[] {
+function takeNextRequests(queue: CoordinatorQueue): PendingEnd[] {
   let count = 0
   let partitionCount = 0
-  for (const { request, isAlone } of lane.waiting) {
+  for (const { request, isAlone } of queue.waiting) {
     partitionCount += request.partitions.length
     if (count > 0 && (isAlone || count >= REQUESTS_PER_CALL_MAX || partitionCount > PARTITIONS_MAX)) break
     count++
     if (isAlone) break
   }
-  return lane.waiting.splice(0, count)
+  return queue.waiting.splice(0, count)
 }

@@ -69,7 +69,7 @@ export class SeriesLane<Input extends LaneInput> {
   endAt(number: number): Input[] {
     if (number >= this.#endNumber) return []
     this.#endNumber = number
-    return this.#cut()
+    return this.#removeExcluded()
   }
 
   lose(): Input[] {
@@ -89,13 +89,13 @@ export class SeriesLane<Input extends LaneInput> {
    */
   returned(): Input[] {
     this.#takenCount = 0
-    const cut = this.#cut()
+    const cut = this.#removeExcluded()
     this.#finishedCount = 0
     this.advance()
     return cut
   }
 
-  #cut(): Input[] {
+  #removeExcluded(): Input[] {
     const first = this.#inputs.findIndex((input) => !this.accepts(input))
     if (first < 0) return []
     const index = Math.max(first, this.#takenCount)

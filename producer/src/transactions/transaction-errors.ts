@@ -28,7 +28,7 @@ export class TransactionOutcomeError extends StratalogError {
 }
 
 /** Errors with which a group rejects a member's offsets because other members own its partitions. */
-const NOT_OWNED: ReadonlySet<ErrorName> = new Set([
+const NOT_OWNED_ERRORS: ReadonlySet<ErrorName> = new Set([
   'FENCED_MEMBER_EPOCH',
   'PARTITION_NOT_OWNED',
   'UNKNOWN_MEMBER_ID',
@@ -38,7 +38,8 @@ const NOT_OWNED: ReadonlySet<ErrorName> = new Set([
 export function notCommitted(cause: StratalogError): StratalogError {
   const { code, message } = cause
   if (code === 'LOCK_LOST') return fenced('another worker may hold one of its jobs', cause)
-  if (NOT_OWNED.has(code)) return fenced('another member of the group has taken over its input partitions', cause)
+  if (NOT_OWNED_ERRORS.has(code))
+    return fenced('another member of the group has taken over its input partitions', cause)
   if (code !== 'DELIVERY_TIMED_OUT') return cause
   const hint =
     'Nothing was committed, so run the transaction again. See the cause, or raise deliveryTimeoutMs to tolerate longer outages.'

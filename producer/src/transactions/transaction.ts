@@ -237,11 +237,11 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
 
   /** @param record is copied if it must wait, because it may be overwritten for later records. */
   #append(topicName: string, record: PreparedRecord): Promise<void> {
-    const isLate = this.#calls.isWaiting || this.#streaming !== null
-    const topic = isLate ? undefined : this.#context.topics.peek(topicName)
+    const mustWait = this.#calls.isWaiting || this.#streaming !== null
+    const topic = mustWait ? undefined : this.#context.topics.peek(topicName)
     if (topic !== undefined && this.#hold(topic, record)) return ACCEPTED
-    const own = { ...record }
-    return this.#calls.acceptLater(() => this.#accept(topicName, own))
+    const copy = { ...record }
+    return this.#calls.acceptLater(() => this.#accept(topicName, copy))
   }
 
   #rejectCall(thrown: unknown): Promise<never> {

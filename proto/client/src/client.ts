@@ -112,7 +112,7 @@ export class Client implements AsyncDisposable, RpcCaller {
   readonly #pool: ConnectionPool
   readonly #closing = new AbortController()
   /** The close functions of the producers that share this client. */
-  readonly #closeFirst = new Set<(options: CloseOptions) => Promise<void>>()
+  readonly #dependentClosers = new Set<(options: CloseOptions) => Promise<void>>()
   readonly #streams = new Set<Pick<BrokerStream<unknown, unknown>, 'fail'>>()
   /**
    * Called once this client is closed. An in-process broker keeps a list of clients to close before it stops, and this
@@ -124,7 +124,7 @@ export class Client implements AsyncDisposable, RpcCaller {
   /** Brokers (`host:port`) whose last metadata response lacked a leader, least recently queried first. */
   readonly #lackingLeaders = new Set<string>()
   /** Brokers with overdue responses. */
-  readonly #silent = new Set<string>()
+  readonly #silentBrokers = new Set<string>()
 
   constructor(options: ResolvedClientOptions) {
     this.options = options
@@ -233,7 +233,7 @@ export class Client implements AsyncDisposable, RpcCaller {
 
   /** Marks a broker with overdue responses. Other brokers are tried first until it responds again. */
   doubt(broker: BrokerAddress): void {
-    this.#silent.add(formatAddress(broker))
+    this.#silentBrokers.add(formatAddress(broker))
   }
 
   silentMs(broker: BrokerAddress): number {
@@ -251,7 +251,8 @@ export class Client implements AsyncDisposable, RpcCaller {
    */
   async close(options: CloseOptions = {}): Promise<void> {
     const timeoutMs = closeTimeoutOf(options)
-    if (this.#closeFirst.size > 0) await Promise.all(Array.from(this.#closeFirst, (close) => close({ timeoutMs })))
+    if (this.#dependentClosers.size > 0)
+      await Promise.all(Array.from(this.#dependentClosers, (close) => close({ timeoutMs })))
     if (this.closed) return
     this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
     this.#brokerList.close()
@@ -266,8 +267,8 @@ export class Client implements AsyncDisposable, RpcCaller {
    * it.
    */
   closeFirst(close: (options: CloseOptions) => Promise<void>): () => void {
-    this.#closeFirst.add(close)
-    return () => this.#closeFirst.delete(close)
+    this.#dependentClosers.add(close)
+    return () => this.#dependentClosers.delete(close)
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -311,7 +312,7 @@ export class Client implements AsyncDisposable, RpcCaller {
       if ('error' in outcome) throw outcome.error
       if (only === undefined && outcome.broker !== undefined) {
         this.#preferred = outcome.broker
-        if (this.#silent.size > 0) this.#silent.delete(formatAddress(outcome.broker))
+        if (this.#silentBrokers.size > 0) this.#silentBrokers.delete(formatAddress(outcome.broker))
       }
       return outcome.response
     } finally {
@@ -337,7 +338,7 @@ export class Client implements AsyncDisposable, RpcCaller {
       const name = formatAddress(broker)
       if (!byName.has(name)) byName.set(name, broker)
     }
-    for (const last of [this.#lackingLeaders, this.#silent]) {
+    for (const last of [this.#lackingLeaders, this.#silentBrokers]) {
       for (const name of last) {
         const broker = byName.get(name)
         if (broker === undefined || !byName.delete(name)) last.delete(name)

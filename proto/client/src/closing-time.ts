@@ -23,11 +23,11 @@ export interface ClosingTimeParts {
   readonly onOver: () => void
 }
 
-const CLOSE_MS = 30_000
+const DEFAULT_CLOSE_TIMEOUT_MS = 30_000
 const CLOSE_MS_MAX = 3_600_000
 const OUTAGE_MS = 3_000
 const OUTAGE_MS_MIN = 1_000
-const CHECK_MS = 100
+const CHECK_INTERVAL_MS = 100
 
 export function checkCloseTimeout(timeoutMs: number | undefined, name = 'timeoutMs'): number | undefined {
   if (timeoutMs === undefined || (typeof timeoutMs === 'number' && timeoutMs >= 0 && timeoutMs <= CLOSE_MS_MAX))
@@ -59,8 +59,8 @@ export class ClosingTime {
   constructor(timeoutMs: number | undefined, parts: ClosingTimeParts) {
     this.#parts = parts
     this.#endsInOutage = timeoutMs === undefined
-    this.#endMs = this.#startedMs + (timeoutMs ?? CLOSE_MS)
-    this.#timer = setInterval(() => afterReading(() => this.#check()), CHECK_MS)
+    this.#endMs = this.#startedMs + (timeoutMs ?? DEFAULT_CLOSE_TIMEOUT_MS)
+    this.#timer = setInterval(() => afterReading(() => this.#check()), CHECK_INTERVAL_MS)
     if (timeoutMs === 0) queueMicrotask(() => this.#check())
   }
 

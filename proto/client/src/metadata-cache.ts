@@ -200,7 +200,7 @@ export class MetadataCache {
   applyTopic(topic: TopicMetadata): void {
     const known = this.#topics.get(topic.name)
     if (known === undefined) return
-    this.#topics.set(topic.name, newerLeaders(known, topic))
+    this.#topics.set(topic.name, mergeFullResponse(known, topic))
     this.#notify(topic.name)
   }
 
@@ -255,8 +255,8 @@ export class MetadataCache {
       } else {
         this.#errors.delete(name)
         const known = this.#topics.get(name)
-        if (!isPartial) this.#topics.set(name, newerLeaders(known, topic))
-        else if (known?.topicId.equals(topic.topicId)) this.#topics.set(name, withPartitions(known, topic))
+        if (!isPartial) this.#topics.set(name, mergeFullResponse(known, topic))
+        else if (known?.topicId.equals(topic.topicId)) this.#topics.set(name, mergePartialResponse(known, topic))
         // The topic was re-created, so the next refresh requests all of it.
         else this.#topics.delete(name)
       }
@@ -285,20 +285,20 @@ function withLaterLeaders(known: TopicMetadata, response: TopicMetadata): TopicM
  * Returns the fresh metadata, but keeps known leaders with a higher epoch and known partitions that it does not include
  * yet.
  */
-function newerLeaders(known: TopicMetadata | undefined, fresh: TopicMetadata): TopicMetadata {
+function mergeFullResponse(known: TopicMetadata | undefined, fresh: TopicMetadata): TopicMetadata {
   if (known === undefined || !known.topicId.equals(fresh.topicId)) return fresh
-  const described = fresh.partitions.map((entry) => newerLeader(known.partitions[entry.partition], entry))
+  const described = fresh.partitions.map((entry) => mergePartition(known.partitions[entry.partition], entry))
   return { ...fresh, partitions: [...described, ...known.partitions.slice(described.length)] }
 }
 
 /** Returns the known metadata, updated with the partitions of a partial response. */
-function withPartitions(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
+function mergePartialResponse(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
   const found = byNumber(response)
-  const partitions = known.partitions.map((entry) => newerLeader(entry, found.get(entry.partition) ?? entry))
+  const partitions = known.partitions.map((entry) => mergePartition(entry, found.get(entry.partition) ?? entry))
   return { ...known, partitions }
 }
 
-function newerLeader(old: PartitionMetadata | undefined, fresh: PartitionMetadata): PartitionMetadata {
+function mergePartition(old: PartitionMetadata | undefined, fresh: PartitionMetadata): PartitionMetadata {
   if (old === undefined || old.leaderEpoch <= fresh.leaderEpoch) return fresh
   return { ...fresh, leader: old.leader, leaderId: old.leaderId, leaderEpoch: old.leaderEpoch }
 }

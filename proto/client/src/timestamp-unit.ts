@@ -12,7 +12,7 @@ interface Unit {
   readonly remedy: string
 }
 
-const OTHERS: readonly Unit[] = [
+const OTHER_UNITS: readonly Unit[] = [
   { name: 'seconds', msPerUnit: 1e3, remedy: 'multiply it by 1,000' },
   { name: 'microseconds', msPerUnit: 1e-3, remedy: 'divide it by 1,000' },
   { name: 'nanoseconds', msPerUnit: 1e-6, remedy: 'divide it by 1,000,000' },
@@ -26,7 +26,7 @@ export function isUsualTimestamp(timestamp: number): boolean {
 /** Returns a hint for a timestamp that is plausible only in a unit other than milliseconds; otherwise null. */
 export function unitHint(timestamp: number): string | null {
   if (isUsualTimestamp(timestamp)) return null
-  const unit = OTHERS.find(({ msPerUnit }) => {
+  const unit = OTHER_UNITS.find(({ msPerUnit }) => {
     return timestamp * msPerUnit >= GUESSED_START_MS && timestamp * msPerUnit < END_MS
   })
   return unit === undefined

@@ -25,9 +25,13 @@ import type { FuzzTarget } from './fuzz-target.ts'
 
 const EXPANDED_BYTES_MAX = 1024 * 1024
 const LIMITS = { maxBatchBytes: EXPANDED_BYTES_MAX, maxDecompressedBytes: EXPANDED_BYTES_MAX } as const
-const REFUSALS: ReadonlySet<string> = new Set(['CORRUPT_MESSAGE', 'UNSUPPORTED_COMPRESSION_TYPE', 'MESSAGE_TOO_LARGE'])
+const EXPECTED_ERROR_CODES: ReadonlySet<string> = new Set([
+  'CORRUPT_MESSAGE',
+  'UNSUPPORTED_COMPRESSION_TYPE',
+  'MESSAGE_TOO_LARGE',
+])
 
-const isRefusal = (error: unknown): boolean => error instanceof StratalogError && REFUSALS.has(error.code)
+const isRefusal = (error: unknown): boolean => error instanceof StratalogError && EXPECTED_ERROR_CODES.has(error.code)
 
 /** A batch of every codec, and control batches. */
 export function sampleBatches(): Buffer[] {

@@ -15,7 +15,7 @@ export interface DecodeOptions {
 export function decodeBatchSync(buffer: Buffer, position = 0, options: DecodeOptions = {}): RecordReader {
   const header = readBatchHeader(buffer, position)
   const { start, end } = recordsRange(buffer, position, header)
-  if (isPlain(header, start, end)) return new RecordReader(header, buffer, start, end)
+  if (isUncompressed(header, start, end)) return new RecordReader(header, buffer, start, end)
   const limit = options.maxDecompressedBytes ?? DECOMPRESSED_BYTES_MAX
   const section = decompressSync(header.codec, buffer.subarray(start, end), limit)
   return new RecordReader(header, section, 0, section.length)
@@ -25,7 +25,7 @@ export function decodeBatchSync(buffer: Buffer, position = 0, options: DecodeOpt
 export async function decodeBatch(buffer: Buffer, position = 0, options: DecodeOptions = {}): Promise<RecordReader> {
   const header = readBatchHeader(buffer, position)
   const { start, end } = recordsRange(buffer, position, header)
-  if (isPlain(header, start, end)) return new RecordReader(header, buffer, start, end)
+  if (isUncompressed(header, start, end)) return new RecordReader(header, buffer, start, end)
   const limit = options.maxDecompressedBytes ?? DECOMPRESSED_BYTES_MAX
   const section = await decompress(header.codec, buffer.subarray(start, end), limit)
   return new RecordReader(header, section, 0, section.length)
@@ -45,7 +45,7 @@ export async function decodeClientBatch(batch: Buffer): Promise<RecordReader> {
 }
 
 /** Whether there is nothing to decompress. A batch that compaction has emptied is only a header, whatever its codec. */
-function isPlain(header: BatchHeader, start: number, end: number): boolean {
+function isUncompressed(header: BatchHeader, start: number, end: number): boolean {
   return header.codec === 'none' || (header.recordCount === 0 && start === end)
 }
 

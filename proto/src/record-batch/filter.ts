@@ -22,7 +22,7 @@ export interface FilterOptions extends DecodeOptions {
 }
 
 /** The records that remain, as byte ranges of the uncompressed records. */
-interface Kept {
+interface RetainedRecords {
   /** The ranges as a flat list: start, end, start, end, and so on. */
   readonly bounds: readonly number[]
   readonly count: number
@@ -73,7 +73,13 @@ export type ThinOptions = FilterOptions
 /** @deprecated Use filterBatch. */
 export const thinBatch: typeof filterBatch = filterBatch
 
-function assemble(buffer: Buffer, position: number, header: BatchHeader, section: Buffer, kept: Kept): Buffer {
+function assemble(
+  buffer: Buffer,
+  position: number,
+  header: BatchHeader,
+  section: Buffer,
+  kept: RetainedRecords,
+): Buffer {
   const plain = Buffer.allocUnsafeSlow(kept.sizeBytes)
   let at = 0
   for (let index = 0; index < kept.bounds.length; index += 2) {

@@ -55,11 +55,11 @@ export function readBatchHeader(buffer: Buffer, position: number): BatchHeader {
   const producerId = readInt64(buffer, position + layout.PRODUCER_ID_POSITION, 'producerId')
   const recordCount = buffer.readInt32BE(position + layout.RECORD_COUNT_POSITION)
   const lastOffset = baseOffset + lastOffsetDelta
-  atLeast(baseOffset, 0, 'baseOffset', position + layout.BASE_OFFSET_POSITION)
-  atLeast(leaderEpoch, -1, 'leaderEpoch', position + layout.LEADER_EPOCH_POSITION)
-  atLeast(lastOffsetDelta, 0, 'lastOffsetDelta', position + layout.LAST_OFFSET_DELTA_POSITION)
-  atLeast(producerId, -1, 'producerId', position + layout.PRODUCER_ID_POSITION)
-  atLeast(recordCount, 0, 'recordCount', position + layout.RECORD_COUNT_POSITION)
+  checkAtLeast(baseOffset, 0, 'baseOffset', position + layout.BASE_OFFSET_POSITION)
+  checkAtLeast(leaderEpoch, -1, 'leaderEpoch', position + layout.LEADER_EPOCH_POSITION)
+  checkAtLeast(lastOffsetDelta, 0, 'lastOffsetDelta', position + layout.LAST_OFFSET_DELTA_POSITION)
+  checkAtLeast(producerId, -1, 'producerId', position + layout.PRODUCER_ID_POSITION)
+  checkAtLeast(recordCount, 0, 'recordCount', position + layout.RECORD_COUNT_POSITION)
   if (lastOffset > Number.MAX_SAFE_INTEGER) throw new CorruptMessageError('lastOffset is beyond 2^53', position)
   const hasProducer = producerId >= 0
   return {
@@ -111,10 +111,10 @@ function checkedBatchSize(buffer: Buffer, position: number, maxBatchBytes: numbe
 
 function readTimestamp(buffer: Buffer, position: number, field: string): number {
   const timestamp = readInt64(buffer, position, field)
-  atLeast(timestamp, -1, field, position)
+  checkAtLeast(timestamp, -1, field, position)
   return timestamp
 }
 
-function atLeast(value: number, least: number, field: string, position: number): void {
+function checkAtLeast(value: number, least: number, field: string, position: number): void {
   if (value < least) throw new CorruptMessageError(`${field} is ${value}`, position)
 }

@@ -78,7 +78,7 @@ export class RecordBatchBuilder {
   /** Compresses in the thread pool. At least one record is needed. */
   async build(options: BuildOptions = {}): Promise<Buffer> {
     const slab = this.#seal()
-    if (this.#codec === 'none') return this.#finishPlain(slab, options)
+    if (this.#codec === 'none') return this.#finishUncompressed(slab, options)
     const records = slab.subarray(layout.RECORD_BATCH_OVERHEAD_BYTES, this.#size)
     // The header is built before the await, because the builder may be reset while the compression runs.
     const header = this.#header(options)
@@ -89,7 +89,7 @@ export class RecordBatchBuilder {
 
   buildSync(options: BuildOptions = {}): Buffer {
     const slab = this.#seal()
-    if (this.#codec === 'none') return this.#finishPlain(slab, options)
+    if (this.#codec === 'none') return this.#finishUncompressed(slab, options)
     const records = slab.subarray(layout.RECORD_BATCH_OVERHEAD_BYTES, this.#size)
     this.#slab = slab
     return join(this.#header(options), compressSync(this.#codec, records, this.#level))
@@ -131,15 +131,15 @@ export class RecordBatchBuilder {
   }
 
   /** Returns a view of the slab. If the batch fills less than half of it, returns a copy and reuses the slab. */
-  #finishPlain(slab: Buffer, options: BuildOptions): Buffer {
-    const fits = this.#size * 2 >= slab.length
-    const batch = fits ? slab.subarray(0, this.#size) : Buffer.allocUnsafeSlow(this.#size)
-    if (!fits) {
+  #finishUncompressed(slab: Buffer, options: BuildOptions): Buffer {
+    const fillsHalfOfSlab = this.#size * 2 >= slab.length
+    const batch = fillsHalfOfSlab ? slab.subarray(0, this.#size) : Buffer.allocUnsafeSlow(this.#size)
+    if (!fillsHalfOfSlab) {
       slab.copy(batch, 0, 0, this.#size)
       this.#slab = slab
     }
     this.#writeHeader(batch, options)
-    return seal(batch)
+    return stampLengthAndCrc(batch)
   }
 
   #header(options: BuildOptions): Buffer {
@@ -186,11 +186,11 @@ function join(header: Buffer, records: Buffer): Buffer {
   const batch = Buffer.allocUnsafeSlow(header.length + records.length)
   header.copy(batch)
   records.copy(batch, header.length)
-  return seal(batch)
+  return stampLengthAndCrc(batch)
 }
 
 /** Writes size and CRC. */
-function seal(batch: Buffer): Buffer {
+function stampLengthAndCrc(batch: Buffer): Buffer {
   batch.writeInt32BE(batch.length - layout.LOG_OVERHEAD_BYTES, layout.BATCH_LENGTH_POSITION)
   stampCrc(batch, 0)
   return batch

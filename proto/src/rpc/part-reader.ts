@@ -22,7 +22,7 @@ export class PartReader {
    */
   constructor(firstBytes: number, onPart: (part: Buffer) => number | null) {
     this.#onPart = onPart
-    this.#part = memoryOf(firstBytes)
+    this.#part = allocatePart(firstBytes)
   }
 
   /** Returns the buffer into which to read the next bytes. */
@@ -55,10 +55,10 @@ export class PartReader {
     this.#part = null
     this.#filledBytes = 0
     const nextBytes = this.#onPart(part)
-    if (nextBytes !== null) this.#part = memoryOf(nextBytes)
+    if (nextBytes !== null) this.#part = allocatePart(nextBytes)
   }
 }
 
-function memoryOf(bytes: number): Buffer {
+function allocatePart(bytes: number): Buffer {
   return bytes >= DIRECT_BYTES_MIN ? Buffer.allocUnsafeSlow(bytes) : Buffer.allocUnsafe(bytes)
 }

@@ -30,11 +30,11 @@ export const beanstalkdClient: Client = {
     })
     return {
       read: async (take) => {
-        const lanes = connections.flatMap((connection, partition) =>
+        const reserveLoops = connections.flatMap((connection, partition) =>
           Array.from({ length: READ_AHEAD }, () => takeJobs(connection, (value) => take(partition, value))),
         )
         // One loop finishes when all records have arrived. The others wait for jobs until the connections are closed.
-        await Promise.race(lanes)
+        await Promise.race(reserveLoops)
       },
       [Symbol.asyncDispose]: async () => closeAll(connections),
     }

@@ -97,9 +97,9 @@ export const kafkajsClient: Client = {
     await joined
     return {
       read: (take) =>
-        readByCallback(take, async (give) => {
+        readByCallback(take, async (deliver) => {
           begin(({ partition, messages }) => {
-            messages.every(({ value }) => give(partition, value))
+            messages.every(({ value }) => deliver(partition, value))
           })
         }),
       [Symbol.asyncDispose]: () => consumer.disconnect(),

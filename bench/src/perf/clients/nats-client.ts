@@ -72,17 +72,17 @@ export const natsClient: Client = {
   openReader: async (target) => {
     const { connection, jetStream } = await connect(target)
     const { topic, partitionCount } = target
-    const consume = async (partition: number, give: TakeValue): Promise<void> => {
+    const consume = async (partition: number, deliver: TakeValue): Promise<void> => {
       const consumer = await jetStream.consumers.get(streamOf(topic, partition))
       const callback = ({ data }: { readonly data: Uint8Array }): void => {
-        give(partition, Buffer.from(data.buffer, data.byteOffset, data.length))
+        deliver(partition, Buffer.from(data.buffer, data.byteOffset, data.length))
       }
       await consumer.consume({ max_messages: READ_AHEAD, callback })
     }
     return {
       read: (take) =>
-        readByCallback(take, (give) =>
-          Promise.all(Array.from({ length: partitionCount }, (_, partition) => consume(partition, give))),
+        readByCallback(take, (deliver) =>
+          Promise.all(Array.from({ length: partitionCount }, (_, partition) => consume(partition, deliver))),
         ),
       [Symbol.asyncDispose]: () => connection.close(),
     }

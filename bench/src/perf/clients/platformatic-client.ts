@@ -66,10 +66,10 @@ async function joinedReader(address: string, topic: string): Promise<Reader> {
       read: (take) =>
         readByCallback(
           take,
-          (give) =>
+          (deliver) =>
             new Promise((_, reject) => {
               stream.on('error', reject)
-              stream.on('data', ({ partition, value }) => give(partition, value))
+              stream.on('data', ({ partition, value }) => deliver(partition, value))
             }),
         ),
       [Symbol.asyncDispose]: () => consumer.close(true),

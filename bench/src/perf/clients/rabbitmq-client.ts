@@ -33,7 +33,7 @@ interface Message {
 const WINDOW_MAX = 3000
 const PREFETCH_COUNT = 3000
 /** Records that one acknowledgement of a consumer covers. */
-const ACKNOWLEDGED_AT_ONCE = PREFETCH_COUNT / 4
+const RECORDS_PER_ACK = PREFETCH_COUNT / 4
 
 const QUEUE_KINDS = {
   quorum: { replicasArgument: 'x-quorum-initial-group-size', consumeArguments: {} },
@@ -64,18 +64,18 @@ function clientOf(kind: QueueKind): Client {
     openReader: async (target) => {
       const { channels, close } = await openChannels(target)
       const { consumeArguments } = QUEUE_KINDS[kind]
-      const consume = async (channel: Channel, partition: number, give: TakeValue): Promise<void> => {
+      const consume = async (channel: Channel, partition: number, deliver: TakeValue): Promise<void> => {
         await channel.basicQos({ prefetchCount: PREFETCH_COUNT })
         const source = { queue: queueOf(target.topic, partition), arguments: consumeArguments }
         await channel.basicConsume(source, ({ deliveryTag, body }) => {
-          if (deliveryTag % ACKNOWLEDGED_AT_ONCE === 0) channel.basicAck({ deliveryTag, multiple: true })
-          give(partition, body)
+          if (deliveryTag % RECORDS_PER_ACK === 0) channel.basicAck({ deliveryTag, multiple: true })
+          deliver(partition, body)
         })
       }
       return {
         read: (take) =>
-          readByCallback(take, (give) =>
-            Promise.all(channels.map((channel, partition) => consume(channel, partition, give))),
+          readByCallback(take, (deliver) =>
+            Promise.all(channels.map((channel, partition) => consume(channel, partition, deliver))),
           ),
         [Symbol.asyncDispose]: close,
       }

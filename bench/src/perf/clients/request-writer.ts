@@ -31,7 +31,7 @@ interface Batch {
   readonly waiters: ((error: Error | null) => void)[]
 }
 
-interface Lane {
+interface BrokerQueue {
   /** Batches by partition, oldest first; all but the last are full. */
   readonly queues: Map<number, Batch[]>
   requestCount: number
@@ -43,7 +43,7 @@ interface Lane {
 export class RequestWriter implements Writer {
   readonly #options: RequestWriterOptions
   readonly #requestsMax: number
-  readonly #lanes = new Map<number, Lane>()
+  readonly #brokerQueues = new Map<number, BrokerQueue>()
   readonly #unacknowledged = new UnacknowledgedBytes()
   #isFlushing = false
 
@@ -51,16 +51,16 @@ export class RequestWriter implements Writer {
     this.#options = options
     this.#requestsMax = options.requestsMax ?? 1
     for (const leader of options.leaders) {
-      this.#lanes.set(leader, { queues: new Map(), requestCount: 0, timer: null, isWoken: false })
+      this.#brokerQueues.set(leader, { queues: new Map(), requestCount: 0, timer: null, isWoken: false })
     }
   }
 
   enqueue(record: LoadRecord): Promise<void> | undefined {
     this.#unacknowledged.throwIfFailed()
     const { lingerMs } = this.#options.batching
-    const { lane } = this.#add({ ...record, value: Buffer.from(record.value) }, lingerMs)
-    if (lingerMs === 0) this.#wake(lane)
-    else lane.timer ??= setTimeout(() => this.#onTimer(lane), lingerMs)
+    const { lane: brokerQueue } = this.#add({ ...record, value: Buffer.from(record.value) }, lingerMs)
+    if (lingerMs === 0) this.#scheduleSend(brokerQueue)
+    else brokerQueue.timer ??= setTimeout(() => this.#onTimer(brokerQueue), lingerMs)
     return this.#unacknowledged.hasCapacity
       ? undefined
       : this.#unacknowledged.until(() => this.#unacknowledged.hasCapacity)
@@ -68,102 +68,102 @@ export class RequestWriter implements Writer {
 
   async flush(): Promise<void> {
     this.#isFlushing = true
-    for (const lane of this.#lanes.values()) this.#sendNext(lane)
+    for (const brokerQueue of this.#brokerQueues.values()) this.#sendNext(brokerQueue)
     await this.#unacknowledged.until(() => this.#unacknowledged.isEmpty)
     this.#isFlushing = false
   }
 
   send(record: LoadRecord): Promise<void> {
-    const { lane, batch } = this.#add(record, 0)
-    this.#wake(lane)
+    const { lane: brokerQueue, batch } = this.#add(record, 0)
+    this.#scheduleSend(brokerQueue)
     return new Promise((resolve, reject) => {
       batch.waiters.push((error) => (error === null ? resolve() : reject(error)))
     })
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const { timer } of this.#lanes.values()) if (timer !== null) clearTimeout(timer)
+    for (const { timer } of this.#brokerQueues.values()) if (timer !== null) clearTimeout(timer)
     await this.#options.close()
   }
 
-  #add(record: LoadRecord, lingerMs: number): { readonly lane: Lane; readonly batch: Batch } {
+  #add(record: LoadRecord, lingerMs: number): { readonly lane: BrokerQueue; readonly batch: Batch } {
     const { batching, leaders, partitionOfKey } = this.#options
     const partition = record.partition ?? partitionOfKey(record.key)
-    const lane = this.#lanes.get(leaders[partition]!)!
+    const brokerQueue = this.#brokerQueues.get(leaders[partition]!)!
     const { length } = record.value
-    const queue = lane.queues.get(partition) ?? []
-    if (queue.length === 0) lane.queues.set(partition, queue)
+    const queue = brokerQueue.queues.get(partition) ?? []
+    if (queue.length === 0) brokerQueue.queues.set(partition, queue)
     const readyAtMs = performance.now() + lingerMs
     let batch = queue.at(-1)
     if (batch === undefined || batch.bytes + length > batching.batchBytesMax) {
       batch = { records: [], bytes: 0, readyAtMs, waiters: [] }
       queue.push(batch)
-      if (queue.length > 1) this.#wake(lane)
+      if (queue.length > 1) this.#scheduleSend(brokerQueue)
     }
     batch.readyAtMs = Math.min(batch.readyAtMs, readyAtMs)
     batch.records.push({ ...record, partition })
     batch.bytes += length
     this.#unacknowledged.add(length)
-    return { lane, batch }
+    return { lane: brokerQueue, batch }
   }
 
   /** Schedules a send for the end of the current tick, so that the records added in this tick share a request. */
-  #wake(lane: Lane): void {
-    if (lane.isWoken || lane.requestCount >= this.#requestsMax) return
-    lane.isWoken = true
+  #scheduleSend(brokerQueue: BrokerQueue): void {
+    if (brokerQueue.isWoken || brokerQueue.requestCount >= this.#requestsMax) return
+    brokerQueue.isWoken = true
     queueMicrotask(() => {
-      lane.isWoken = false
-      this.#sendNext(lane)
+      brokerQueue.isWoken = false
+      this.#sendNext(brokerQueue)
     })
   }
 
-  #onTimer(lane: Lane): void {
-    lane.timer = null
-    this.#sendNext(lane)
+  #onTimer(brokerQueue: BrokerQueue): void {
+    brokerQueue.timer = null
+    this.#sendNext(brokerQueue)
   }
 
-  #sendNext(lane: Lane): void {
-    while (lane.requestCount < this.#requestsMax) {
-      const batches = this.#takeReady(lane)
+  #sendNext(brokerQueue: BrokerQueue): void {
+    while (brokerQueue.requestCount < this.#requestsMax) {
+      const batches = this.#takeReady(brokerQueue)
       if (batches.length === 0) {
-        this.#sendLater(lane)
+        this.#sendLater(brokerQueue)
         return
       }
-      lane.requestCount++
+      brokerQueue.requestCount++
       const records = batches.length === 1 ? batches[0]!.records : batches.flatMap((batch) => batch.records)
       this.#options.sendRequest(records).then(
-        () => this.#onAcknowledged(lane, batches, null),
-        (error: Error) => this.#onAcknowledged(lane, batches, error),
+        () => this.#onAcknowledged(brokerQueue, batches, null),
+        (error: Error) => this.#onAcknowledged(brokerQueue, batches, error),
       )
     }
   }
 
   /** Removes and returns the oldest batch of each partition, if that batch is ready. */
-  #takeReady(lane: Lane): Batch[] {
+  #takeReady(brokerQueue: BrokerQueue): Batch[] {
     const nowMs = performance.now()
     const taken: Batch[] = []
-    for (const [partition, queue] of lane.queues) {
+    for (const [partition, queue] of brokerQueue.queues) {
       const batch = queue[0]!
       if (queue.length === 1 && batch.readyAtMs > nowMs && !this.#isFlushing) continue
       taken.push(batch)
       queue.shift()
-      if (queue.length === 0) lane.queues.delete(partition)
+      if (queue.length === 0) brokerQueue.queues.delete(partition)
     }
     return taken
   }
 
-  #sendLater(lane: Lane): void {
-    if (lane.queues.size === 0 || lane.timer !== null) return
-    const readyAtMs = Math.min(...[...lane.queues.values()].map(([batch]) => batch!.readyAtMs))
-    lane.timer = setTimeout(() => this.#onTimer(lane), Math.max(0, readyAtMs - performance.now()))
+  #sendLater(brokerQueue: BrokerQueue): void {
+    if (brokerQueue.queues.size === 0 || brokerQueue.timer !== null) return
+    const readyAtMs = Math.min(...[...brokerQueue.queues.values()].map(([batch]) => batch!.readyAtMs))
+    brokerQueue.timer = setTimeout(() => this.#onTimer(brokerQueue), Math.max(0, readyAtMs - performance.now()))
   }
 
-  #onAcknowledged(lane: Lane, batches: readonly Batch[], error: Error | null): void {
-    lane.requestCount--
+  #onAcknowledged(brokerQueue: BrokerQueue, batches: readonly Batch[], error: Error | null): void {
+    brokerQueue.requestCount--
     for (const { bytes, waiters } of batches) {
       this.#unacknowledged.acknowledged(bytes, error)
       for (const onAcknowledged of waiters) onAcknowledged(error)
     }
-    this.#sendNext(lane)
+    this.#sendNext(brokerQueue)
   }
 }

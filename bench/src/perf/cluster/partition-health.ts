@@ -16,14 +16,14 @@ export async function waitForPartitions(bootstrap: string, topic: string, partit
   await using client = createClient({ bootstrap, requestTimeoutMs: CALL_TIMEOUT_MS })
   const deadlineMs = performance.now() + DEADLINE_MS
   for (;;) {
-    const problem = await findFault(client, topic, partitionCount)
+    const problem = await findProblem(client, topic, partitionCount)
     if (problem === null) return
     if (performance.now() > deadlineMs) throw new Error(`after ${DEADLINE_MS / 1000} s ${problem}`)
     await sleep(PAUSE_MS)
   }
 }
 
-async function findFault(client: Client, topic: string, partitionCount: number): Promise<string | null> {
+async function findProblem(client: Client, topic: string, partitionCount: number): Promise<string | null> {
   try {
     const { partitions } = await client.call(AdminService.describePartitions, { topics: [topic] })
     if (partitions.length < partitionCount) return `${partitions.length} of ${partitionCount} partitions are known`

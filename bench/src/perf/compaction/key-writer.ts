@@ -28,13 +28,13 @@ export interface KeyWriterOptions {
 }
 
 /** Records that are sent concurrently and awaited together. */
-const BULK_COUNT = 2_000
+const BATCH_RECORD_COUNT = 2_000
 
 export class KeyWriter {
   readonly last: Map<string, KeyUpdate> = new Map()
   writtenCount = 0
   readonly #options: KeyWriterOptions
-  #bulkUnderWay = Promise.resolve()
+  #batchInFlight = Promise.resolve()
 
   constructor(options: KeyWriterOptions) {
     this.#options = options
@@ -43,18 +43,18 @@ export class KeyWriter {
   async run(): Promise<void> {
     const { bootstrap, updateCount } = this.#options
     await using producer = createProducer({ bootstrap }, { deliveryTimeoutMs: 120_000 })
-    for (let first = 0; first < updateCount; first += BULK_COUNT) {
-      this.#bulkUnderWay = this.#bulk(producer, first, Math.min(first + BULK_COUNT, updateCount))
-      await this.#bulkUnderWay
+    for (let first = 0; first < updateCount; first += BATCH_RECORD_COUNT) {
+      this.#batchInFlight = this.#writeBatch(producer, first, Math.min(first + BATCH_RECORD_COUNT, updateCount))
+      await this.#batchInFlight
     }
   }
 
   /** Resolves when every record sent so far is acknowledged and stored in {@link last}. Rejects if one was rejected. */
   acknowledged(): Promise<void> {
-    return this.#bulkUnderWay
+    return this.#batchInFlight
   }
 
-  async #bulk(producer: Producer, first: number, end: number): Promise<void> {
+  async #writeBatch(producer: Producer, first: number, end: number): Promise<void> {
     const { topic, keyCount, tombstoneEvery, valueBytes } = this.#options
     const records = Array.from({ length: end - first }, (_, index) => {
       const sequence = first + index

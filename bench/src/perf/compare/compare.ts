@@ -56,13 +56,13 @@ function changeOf(
   if (Math.min(before.length, after.length) < ROUNDS_MIN) {
     return { ...medians, change, band: null, verdict: 'too few rounds' }
   }
-  const band = Math.max(BAND_MIN, (rangeShare(before) + rangeShare(after)) / 2)
+  const band = Math.max(BAND_MIN, (relativeRange(before) + relativeRange(after)) / 2)
   if (Math.abs(change) <= band) return { ...medians, change, band, verdict: 'same' }
   const isBetter = change > 0 === (FIGURES[figure].better === 'higher')
   return { ...medians, change, band, verdict: isBetter ? 'better' : 'worse' }
 }
 
-function rangeShare(values: readonly number[]): number {
+function relativeRange(values: readonly number[]): number {
   const { min, median, max } = spreadOf(values)
   return max === min ? 0 : (max - min) / median
 }

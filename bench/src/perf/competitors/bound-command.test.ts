@@ -4,15 +4,15 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { missingTool } from '@stratalog/test-support'
-import { boundCommand } from './bound-command.ts'
+import { killedWithParent } from './bound-command.ts'
 
 test('a command runs as it is given', async () => {
-  const [command, args] = boundCommand('echo', ['one', 'two words'])
+  const [command, args] = killedWithParent('echo', ['one', 'two words'])
   equal((await promisify(execFile)(command, args)).stdout, 'one two words\n')
 })
 
 test('a command ends when its parent is killed', async (t) => {
-  const [command, args] = boundCommand('cat', [])
+  const [command, args] = killedWithParent('cat', [])
   if (command === 'cat') return t.skip(missingTool('setpriv'))
   // Its output stays open until both are gone, as the command inherits it; its input never ends.
   const start = `require('node:child_process').spawn(${JSON.stringify(command)}, ${JSON.stringify(args)}, {

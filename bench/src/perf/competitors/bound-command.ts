@@ -8,6 +8,6 @@ import { existsSync } from 'node:fs'
 const SETPRIV = '/usr/bin/setpriv'
 
 /** Arguments for `spawn`. Unchanged where there is no `setpriv`, such as on macOS. */
-export function boundCommand(command: string, args: readonly string[]): readonly [string, readonly string[]] {
+export function killedWithParent(command: string, args: readonly string[]): readonly [string, readonly string[]] {
   return existsSync(SETPRIV) ? [SETPRIV, ['--pdeathsig', 'KILL', command, ...args]] : [command, args]
 }

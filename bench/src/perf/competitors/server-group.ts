@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { boundCommand } from './bound-command.ts'
+import { killedWithParent } from './bound-command.ts'
 
 export interface ServerOptions {
   readonly command: string
@@ -70,7 +70,7 @@ export class ServerGroup implements AsyncDisposable {
     const options = this.#options.get(name)
     if (options === undefined || this.#running.has(name)) throw new Error(`${name} cannot be started`)
     const log = openSync(options.logPath, 'a')
-    const child = spawn(...boundCommand(options.command, options.args), {
+    const child = spawn(...killedWithParent(options.command, options.args), {
       cwd: options.directory,
       env: { ...process.env, ...options.env },
       stdio: ['ignore', log, log],
@@ -91,14 +91,14 @@ export class ServerGroup implements AsyncDisposable {
 
 async function waitUntilReachable({ child }: Server, { command, logPath, port }: ServerOptions): Promise<void> {
   const deadlineMs = performance.now() + START_TIMEOUT_MS
-  while (!(await responses(port))) {
+  while (!(await acceptsConnections(port))) {
     if (child.exitCode !== null || child.pid === undefined) throw new Error(`${command} ended; see ${logPath}`)
     if (performance.now() > deadlineMs) throw new Error(`${command} does not answer; see ${logPath}`)
     await sleep(RETRY_MS)
   }
 }
 
-async function responses(port: number): Promise<boolean> {
+async function acceptsConnections(port: number): Promise<boolean> {
   const socket = createConnection({ host: '127.0.0.1', port })
   try {
     await once(socket, 'connect')

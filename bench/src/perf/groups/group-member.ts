@@ -74,10 +74,10 @@ export class GroupMember {
     const isChanged = response.assignment !== null && response.assignment !== undefined
     if (isChanged) this.#owned = response.assignment!
     // Acknowledge a new assignment immediately, as an idle client would.
-    this.#plan(isChanged ? 0 : response.heartbeatIntervalMs)
+    this.#scheduleHeartbeat(isChanged ? 0 : response.heartbeatIntervalMs)
   }
 
-  #plan(delayMs: number): void {
+  #scheduleHeartbeat(delayMs: number): void {
     if (this.#stopped) return
     this.#timer = setTimeout(() => {
       this.#sendHeartbeat().catch((error: unknown) => {

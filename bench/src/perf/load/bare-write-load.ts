@@ -26,9 +26,9 @@ export async function bareWriteLoad(job: LoadJob): Promise<void> {
     Buffer.concat(Array.from({ length: recordsPerBatch }, (_, i) => pool.value(batch * recordsPerBatch + i))),
   )
   const totalBytes = job.recordCount * job.valueBytes
-  const replicaCount = Array.from({ length: job.copyCount ?? 1 }, (_, copy) => join(job.directory, `bare-${copy}.log`))
+  const replicaPaths = Array.from({ length: job.copyCount ?? 1 }, (_, copy) => join(job.directory, `bare-${copy}.log`))
   const isSynced = job.isSynced ?? true
-  await Promise.all(replicaCount.map((path) => writeCopy(path, batches, totalBytes, isSynced)))
+  await Promise.all(replicaPaths.map((path) => writeCopy(path, batches, totalBytes, isSynced)))
 }
 
 async function writeCopy(

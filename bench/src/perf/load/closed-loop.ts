@@ -16,18 +16,18 @@ export interface MeasuredSteps {
 const MS_PER_SECOND = 1000
 const NS_PER_MS = 1e6
 
-export async function runClosedLoop<Lane>(
-  lanes: readonly Lane[],
-  step: (lane: Lane) => Promise<void>,
+export async function runClosedLoop<Worker>(
+  workers: readonly Worker[],
+  step: (worker: Worker) => Promise<void>,
   { warmUpSeconds, measuredSeconds }: ClosedLoopTimes,
   meter: Meter,
 ): Promise<MeasuredSteps> {
   const runFor = async (seconds: number): Promise<LatencyHistogram> => {
     const histogram = new LatencyHistogram()
     const endMs = performance.now() + seconds * MS_PER_SECOND
-    const running = lanes.map(async (lane) => {
+    const running = workers.map(async (worker) => {
       for (let startMs = performance.now(); startMs < endMs; startMs = performance.now()) {
-        await step(lane)
+        await step(worker)
         histogram.record((performance.now() - startMs) * NS_PER_MS)
       }
     })

@@ -55,13 +55,13 @@ export async function timedConsumeLoad(
  */
 export async function auditLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<Audit> {
   const arrivals = new ArrivalCount(job.recordCount)
-  const lastOnes = job.recordCount - job.partitionCount
+  const firstEndMarker = job.recordCount - job.partitionCount
   const ended = new Set<number>()
   await using reader = await client.openReader(target)
   await read(reader, arrivals, (partition, value) => {
     const sequence = sequenceOf(value)
     arrivals.take(sequence)
-    if (sequence >= lastOnes) ended.add(partition)
+    if (sequence >= firstEndMarker) ended.add(partition)
     return ended.size < job.partitionCount
   })
   return arrivals.audit()

@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { profiledAs } from '../profiles/profile-flags.ts'
+import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import type { LoadJob, LoadResult } from './job.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
@@ -23,7 +23,7 @@ export async function runLoad(
 ): Promise<LoadResult> {
   signal?.throwIfAborted()
   const child = fork(join(import.meta.dirname, `main${EXTENSION}`), {
-    execArgv: [...process.execArgv, ...profiledAs(nodeFlags, `client ${job.kind}`)],
+    execArgv: [...process.execArgv, ...withProfileSubdirectory(nodeFlags, `client ${job.kind}`)],
     env: { ...process.env, UV_THREADPOOL_SIZE: '16' },
   })
   const end = (): void => void child.kill('SIGKILL')

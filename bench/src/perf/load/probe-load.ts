@@ -25,26 +25,26 @@ export async function probeLoad(job: LoadJob, client: Client, target: ClientTarg
   const schedule = new Schedule(job.ratePerSecond ?? 1)
   const pool = await makePayloadPool(job.valueBytes)
   const watch = new OutageWatch(partitionCount)
-  const underway: Promise<void>[] = []
+  const writes: Promise<void>[] = []
   await using writer = await client.openWriter(target)
   const write = (): void => {
-    const sequence = firstRecord + underway.length
+    const sequence = firstRecord + writes.length
     const partition = sequence % partitionCount
     const record = { partition, key: null, value: Buffer.from(pool.value(sequence)) }
     const writing = untilAcknowledged(writer, record).then(() => watch.acknowledged(partition, nowNs()))
     writing.catch(() => {})
-    underway.push(writing)
+    writes.push(writing)
   }
-  while (underway.length < partitionCount) write()
-  await Promise.all(underway)
+  while (writes.length < partitionCount) write()
+  await Promise.all(writes)
   if (job.readyPath !== undefined) await writeFile(job.readyPath, '')
   const startNs = nowNs() + LEAD_NS
   const dueNs = (index: number): number => startNs + schedule.dueNs(index - partitionCount)
   const count = Math.ceil((dueNs(recordCount - 1) - startNs) / schedule.groupNs) + 1
   await pace({ startNs, intervalNs: schedule.groupNs, count }, () => {
-    while (underway.length < recordCount && dueNs(underway.length) <= nowNs()) write()
+    while (writes.length < recordCount && dueNs(writes.length) <= nowNs()) write()
   })
-  await Promise.all(underway)
+  await Promise.all(writes)
   return watch.outage()
 }
 

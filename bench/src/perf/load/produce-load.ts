@@ -16,7 +16,7 @@ export interface Produced {
 export async function produceLoad(job: LoadJob, client: Client, target: ClientTarget, meter: Meter): Promise<Produced> {
   await using stack = new AsyncDisposableStack()
   const opening = Array.from({ length: job.writerCount ?? 1 }, () => client.openWriter(target))
-  const writers = (await Promise.all(opening)).map((writer) => stack.use(new FirstAlone(writer)))
+  const writers = (await Promise.all(opening)).map((writer) => stack.use(new WarmStartWriter(writer)))
   const first = job.firstRecord ?? 0
   const { warmUpCount = 0, recordCount } = job
   const measuredFrom = warmUpCount === 0 ? first : await writeRange(job, writers, first, first + warmUpCount)
@@ -26,7 +26,12 @@ export async function produceLoad(job: LoadJob, client: Client, target: ClientTa
 }
 
 /** @returns the sequence number after the last record written: `end`, or less if the time limit was reached */
-async function writeRange(job: LoadJob, writers: readonly FirstAlone[], first: number, end: number): Promise<number> {
+async function writeRange(
+  job: LoadJob,
+  writers: readonly WarmStartWriter[],
+  first: number,
+  end: number,
+): Promise<number> {
   const pool = await makePayloadPool(job.valueBytes, job.valueKind)
   const keys = keysOf(job)
   const deadlineMs = performance.now() + (job.secondsMax ?? Number.POSITIVE_INFINITY) * 1000
@@ -48,7 +53,7 @@ const CLOCK_INTERVAL = 256
  * A writer that waits for the acknowledgement of its first record before sending more, so that the client has connected
  * and found the leaders.
  */
-class FirstAlone implements AsyncDisposable {
+class WarmStartWriter implements AsyncDisposable {
   readonly #writer: Writer
   #hasBegun = false
 

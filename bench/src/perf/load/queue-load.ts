@@ -5,7 +5,7 @@ import type { Meter } from './meter.ts'
 import { makePayloadPool, sequenceOf } from './payload.ts'
 
 /** The warm-up ends after this fraction of the jobs, even if its time has not passed. */
-const WARM_UP_SHARE = 1 / 3
+const WARM_UP_FRACTION = 1 / 3
 
 /** Runs for `recordCount` jobs or `secondsMax` after the warm-up. Throws if a job is delivered twice. */
 export async function queueLoad(job: LoadJob, meter: Meter): Promise<Partial<LoadResult>> {
@@ -36,12 +36,12 @@ export async function queueLoad(job: LoadJob, meter: Meter): Promise<Partial<Loa
     endedCount++
     if (warmUpCount > 0) return
     const nowMs = performance.now()
-    if (nowMs < warmUpEndMs && endedCount < recordCount * WARM_UP_SHARE) return
+    if (nowMs < warmUpEndMs && endedCount < recordCount * WARM_UP_FRACTION) return
     warmUpCount = endedCount
     endMs = nowMs + secondsMax * 1000
     meter.start()
   }
-  const lane = async (): Promise<void> => {
+  const runWorker = async (): Promise<void> => {
     while (mayBegin()) {
       if (kind === 'queue-put') await put()
       else {
@@ -58,7 +58,7 @@ export async function queueLoad(job: LoadJob, meter: Meter): Promise<Partial<Loa
       ended()
       return mayBegin()
     })
-  } else await Promise.all(Array.from({ length: lanes }, lane))
+  } else await Promise.all(Array.from({ length: lanes }, runWorker))
   const records = endedCount - warmUpCount
   return { ...meter.read(), records, writtenCount: begunCount, valueBytes: records * job.valueBytes }
 }

@@ -16,14 +16,14 @@ const OPERATION_COUNT = 5000
 const PARALLELISMS = [1, 4, 16]
 const MICROSECONDS = 1e6
 
-interface Way {
+interface WriteMethod {
   readonly name: string
   readonly flags: number
   readonly append: (file: FileHandle, position: number) => Promise<void>
 }
 
 const CREATE = constants.O_CREAT | constants.O_TRUNC | constants.O_WRONLY
-const WAYS: readonly Way[] = [
+const WRITE_METHODS: readonly WriteMethod[] = [
   {
     name: 'writev, fdatasync',
     flags: CREATE,
@@ -51,34 +51,38 @@ const WAYS: readonly Way[] = [
 
 export const groupCommitProbe: Probe = async (context) => {
   const samples: ProbeSample[] = []
-  for (const way of WAYS) {
-    for (const parallelism of PARALLELISMS) samples.push(await measureWay(context, way, parallelism))
+  for (const method of WRITE_METHODS) {
+    for (const parallelism of PARALLELISMS) samples.push(await measureMethod(context, method, parallelism))
   }
   return samples
 }
 
-async function measureWay({ directory, scale }: ProbeContext, way: Way, parallelism: number): Promise<ProbeSample> {
+async function measureMethod(
+  { directory, scale }: ProbeContext,
+  method: WriteMethod,
+  parallelism: number,
+): Promise<ProbeSample> {
   const path = (index: number) => join(directory, `group-${index}.log`)
-  const files = await Promise.all(Array.from({ length: FILE_COUNT }, (_, index) => open(path(index), way.flags)))
+  const files = await Promise.all(Array.from({ length: FILE_COUNT }, (_, index) => open(path(index), method.flags)))
   const histogram = new LatencyHistogram()
   const count = Math.ceil(OPERATION_COUNT * scale)
   const meter = new Meter()
   let next = 0
-  const appendOnAndOn = async (): Promise<void> => {
+  const appendLoop = async (): Promise<void> => {
     while (next < count) {
       const operation = next++
       const beforeNs = nowNs()
-      await way.append(files[operation % FILE_COUNT]!, Math.floor(operation / FILE_COUNT) * CHUNK.length)
+      await method.append(files[operation % FILE_COUNT]!, Math.floor(operation / FILE_COUNT) * CHUNK.length)
       histogram.record(nowNs() - beforeNs)
     }
   }
   // There are more files than concurrent appends, so no file gets two appends at once.
-  await Promise.all(Array.from({ length: parallelism }, appendOnAndOn))
+  await Promise.all(Array.from({ length: parallelism }, appendLoop))
   const { seconds, cpuSeconds } = meter.read()
   for (const file of files) await file.close()
   const { p50, p99 } = histogram.summary()
   return {
-    cell: `100 files, 4 KiB, ${way.name}, ${parallelism} at once`,
+    cell: `100 files, 4 KiB, ${method.name}, ${parallelism} at once`,
     figures: {
       operationsPerSecond: count / seconds,
       p50Microseconds: p50,

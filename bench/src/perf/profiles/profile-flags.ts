@@ -13,7 +13,7 @@ export function profileFlags(directory: string): string[] {
 }
 
 /** Appends a subdirectory to the profile directory in the flags. Has no effect if profiling is off. */
-export function profiledAs(nodeFlags: readonly string[], name: string): string[] {
+export function withProfileSubdirectory(nodeFlags: readonly string[], name: string): string[] {
   const directory = name.replaceAll(/[^\w.@-]+/g, '-')
   return nodeFlags.map((flag) => (flag.startsWith(DIRECTORY_FLAG) ? join(flag, directory) : flag))
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { profileDirectory, profiledAs, profileFlags } from './profile-flags.ts'
+import { profileDirectory, profileFlags, withProfileSubdirectory } from './profile-flags.ts'
 import { summarizeProfiles } from './profile-summary.ts'
 import { topByBytes, topByTime } from './top-frames.ts'
 
@@ -42,8 +42,11 @@ test('bytes are summed over the whole tree', () => {
 })
 
 test('each level adds a folder, and flags without profiles stay as they are', () => {
-  equal(profileDirectory(profiledAs(profiledAs(profileFlags('/out'), 'a/b@D4'), 'broker 1')), '/out/a-b@D4/broker-1')
-  deepEqual(profiledAs(['--expose-gc'], 'x'), ['--expose-gc'])
+  equal(
+    profileDirectory(withProfileSubdirectory(withProfileSubdirectory(profileFlags('/out'), 'a/b@D4'), 'broker 1')),
+    '/out/a-b@D4/broker-1',
+  )
+  deepEqual(withProfileSubdirectory(['--expose-gc'], 'x'), ['--expose-gc'])
   equal(profileDirectory([]), null)
 })
 
@@ -53,7 +56,7 @@ test('a process leaves both profiles, and what it allocated though it was collec
     const code =
       'function waste() { return Array.from({ length: 1000 }, (_, i) => [i]) } for (let i = 0; i < 3000; i++) waste()'
     await promisify(execFile)(process.execPath, [
-      ...profiledAs(profileFlags(directory), 'some process'),
+      ...withProfileSubdirectory(profileFlags(directory), 'some process'),
       '--eval',
       code,
     ])

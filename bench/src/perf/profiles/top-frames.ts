@@ -81,7 +81,7 @@ class FrameSums {
       .filter(({ sum }) => sum > 0)
       .map(({ frame, sum }) => ({
         name: frame.functionName || '(anonymous)',
-        place: placeOf(frame),
+        place: locationOf(frame),
         share: sum / this.#total,
       }))
     return { total: this.#total, frames }
@@ -92,7 +92,7 @@ const PACKAGES = 'node_modules/'
 const ROOT = new URL('../../../../', import.meta.url).href
 
 /** Returns `file:line`, with the path relative to the repository or to `node_modules`. */
-function placeOf({ url, lineNumber }: CallFrame): string {
+function locationOf({ url, lineNumber }: CallFrame): string {
   if (url === '') return ''
   const packageAt = url.lastIndexOf(PACKAGES)
   const short = packageAt === -1 ? url.replace(ROOT, '') : url.slice(packageAt + PACKAGES.length)

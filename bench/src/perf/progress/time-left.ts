@@ -17,8 +17,8 @@ export function secondsLeft(
 ): number | null {
   if (finished.length === 0) return null
   const secondsOf = (contender: string): number => {
-    const own = finished.filter((turn) => turn.contender === contender)
-    return meanSeconds(own.length === 0 ? finished : own)
+    const contenderTurns = finished.filter((turn) => turn.contender === contender)
+    return meanSeconds(contenderTurns.length === 0 ? finished : contenderTurns)
   }
   const [present = 0, ...later] = remaining.map(secondsOf)
   return later.reduce((sum, each) => sum + each, Math.max(0, present - sinceTurnSeconds))

@@ -13,10 +13,10 @@ export function spreadOf(values: readonly number[]): Spread {
   return { min: at(0), median: (at(Math.floor(middle)) + at(Math.ceil(middle))) / 2, max: at(sorted.length - 1) }
 }
 
-/** Returns the nearest-rank percentile, with `share` from 0 to 1. NaN if there are no values. */
-export function percentile(values: readonly number[], share: number): number {
+/** Returns the nearest-rank percentile, with `fraction` from 0 to 1. NaN if there are no values. */
+export function percentile(values: readonly number[], fraction: number): number {
   const sorted = [...values].sort((a, b) => a - b)
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN
+  return sorted[Math.max(0, Math.ceil(fraction * sorted.length) - 1)] ?? Number.NaN
 }
 
 /** Like `12,345.6`. */

@@ -15,7 +15,7 @@ export interface TurnRecord extends TurnName {
 }
 
 /** Largest acceptable CPU steal, as a fraction of CPU time. Above it, a turn's figures are unreliable. */
-export const STEAL_SHARE_MAX = 0.05
+export const STEAL_FRACTION_MAX = 0.05
 
 const PERCENT = 100
 
@@ -31,14 +31,14 @@ export function noiseNotes(turns: readonly TurnRecord[]): NoiseNotes {
   const steal = Math.max(...known.map(({ stealShare }) => stealShare))
   const ioWait = Math.max(...known.map(({ ioWaitShare }) => ioWaitShare))
   const disturbed = known
-    .filter(({ stealShare }) => stealShare > STEAL_SHARE_MAX)
+    .filter(({ stealShare }) => stealShare > STEAL_FRACTION_MAX)
     .map((turn) => `${turn.contender} ${turn.durabilityClass} in round ${turn.round} (${percent(turn.stealShare)})`)
   return {
     summary: `CPU steal was at most ${percent(steal)} and I/O wait at most ${percent(ioWait)} of a turn.`,
     warning:
       disturbed.length === 0
         ? null
-        : `CPU steal exceeded ${percent(STEAL_SHARE_MAX)} for ${disturbed.join(', ')}. Repeat the run.`,
+        : `CPU steal exceeded ${percent(STEAL_FRACTION_MAX)} for ${disturbed.join(', ')}. Repeat the run.`,
   }
 }
 

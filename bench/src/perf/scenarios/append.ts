@@ -24,7 +24,7 @@ const STEPS = 10
 /** Written to another topic first, so that the slow start of a new server is not measured. */
 const WARM_UP_BYTES = 512e6
 /** Size of the plain file, as a fraction of one step. */
-const BARE_SHARE = 0.2
+const PLAIN_FILE_FRACTION = 0.2
 
 export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...topic }, context) =>
   inTurns(context, async (turn) => {
@@ -56,7 +56,7 @@ async function writeStep({ system }: Turn, load: Load, recordCount: number): Pro
     kind: 'bare-write',
     address: '',
     isSynced: false,
-    recordCount: Math.ceil(recordCount * BARE_SHARE),
+    recordCount: Math.ceil(recordCount * PLAIN_FILE_FRACTION),
   })
   const secondsPerByte = written.seconds / written.valueBytes
   return { ...loadFigures('write', written), writeTimeToBare: secondsPerByte / (bare.seconds / bare.valueBytes) }

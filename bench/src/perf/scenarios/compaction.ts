@@ -16,7 +16,7 @@ import { createTopic } from '../cluster/topics.ts'
 import { type CompactedReplica, readCompactedReplica } from '../compaction/compacted-replica.ts'
 import { type KeyUpdate, KeyWriter } from '../compaction/key-writer.ts'
 import { LiveReader } from '../compaction/live-reader.ts'
-import { ownCluster } from '../systems/stratalog-system.ts'
+import { stratalogCluster } from '../systems/stratalog-system.ts'
 import { count, defineScenario, MEBIBYTE, MS_PER_SECOND } from './scenario.ts'
 import { inTurns, type TurnSample } from './turns.ts'
 
@@ -48,7 +48,7 @@ const SETTLE_DEADLINE_MS = 120_000
 export const compactionScenario = defineScenario(parametersSchema, (parameters, context) =>
   inTurns({ ...context, brokerSettings: { ...CLEANER, ...context.brokerSettings } }, async ({ system, directory }) => {
     const updateCount = Math.ceil(parameters.updateCount * context.scale)
-    const run = new Run({ ...parameters, updateCount }, ownCluster(system), directory, context.onProgress)
+    const run = new Run({ ...parameters, updateCount }, stratalogCluster(system), directory, context.onProgress)
     return [{ cell: `${updateCount} updates of ${parameters.keyCount} keys`, figures: await run.run() }]
   }),
 )
@@ -82,15 +82,15 @@ class Run {
     const reading = reader.run()
     reading.catch(() => undefined)
     const startedMs = performance.now()
-    await Promise.all([writer.run(), this.#disturb(writer)])
+    await Promise.all([writer.run(), this.#killBrokers(writer)])
     const writtenSeconds = (performance.now() - startedMs) / MS_PER_SECOND
     reader.stop()
     const { passCount } = await reading
     this.#onProgress(`  all updates are acknowledged, and were read ${passCount} times meanwhile`)
     await waitForPartitions(bootstrap, TOPIC, 1)
-    const settledMs = await this.#settled()
+    const settledMs = await this.#waitForCompaction()
     await this.#cluster.stop()
-    const replicas = await this.#replicas(writer.last)
+    const replicas = await this.#verifyReplicas(writer.last)
     return {
       writeRecordsPerSecond: updateCount / writtenSeconds,
       compactSeconds: settledMs / MS_PER_SECOND,
@@ -102,7 +102,7 @@ class Run {
    * Kills and restarts brokers at even intervals during the writes. Every second kill hits the leader, which is
    * restarted only after a new leader is elected.
    */
-  async #disturb(writer: KeyWriter): Promise<void> {
+  async #killBrokers(writer: KeyWriter): Promise<void> {
     const { killCount, updateCount } = this.#parameters
     for (let kill = 1; kill <= killCount; kill++) {
       const due = Math.floor((updateCount * kill) / (killCount + 1))
@@ -112,18 +112,18 @@ class Run {
       const brokerId = kill % 2 === 1 ? leaderId : ids[(ids.indexOf(leaderId) + 1) % ids.length]!
       await this.#cluster.broker(brokerId).kill()
       this.#onProgress(`  after ${writer.writtenCount} updates: kill -9 of broker ${brokerId}, leader is ${leaderId}`)
-      if (brokerId === leaderId) await this.#otherLeader(leaderId)
+      if (brokerId === leaderId) await this.#waitForOtherLeader(leaderId)
       await this.#cluster.restart(brokerId)
       await waitForPartitions(this.#bootstrap, TOPIC, 1)
     }
   }
 
   #leader(): Promise<number> {
-    return this.#otherLeader(null)
+    return this.#waitForOtherLeader(null)
   }
 
   /** Resolves with a leader other than `formerId`; rejects when there is none after a minute. */
-  async #otherLeader(formerId: number | null): Promise<number> {
+  async #waitForOtherLeader(formerId: number | null): Promise<number> {
     await using client = createClient({ bootstrap: this.#bootstrap })
     // A broker that was just killed or started may respond with an error.
     return await retried(async () => {
@@ -135,7 +135,7 @@ class Run {
   }
 
   /** Waits until no replica changes any more. @returns ms until the last change */
-  async #settled(): Promise<number> {
+  async #waitForCompaction(): Promise<number> {
     const startedMs = performance.now()
     let [lastSizes, sameCount, changedMs] = ['', 0, startedMs]
     while (sameCount < SETTLED_POLL_COUNT) {
@@ -163,7 +163,7 @@ class Run {
     return join(this.#directory, `broker-${brokerId}`, 'topics', `${TOPIC}-0`)
   }
 
-  async #replicas(last: ReadonlyMap<string, KeyUpdate>): Promise<CompactedReplica[]> {
+  async #verifyReplicas(last: ReadonlyMap<string, KeyUpdate>): Promise<CompactedReplica[]> {
     const replicas: CompactedReplica[] = []
     for (const brokerId of this.#brokerIds) {
       const directory = await readCompactedReplica(this.#directoryOf(brokerId))

@@ -52,7 +52,12 @@ export class CrashedTopic {
   }
 
   async write(recordCount: number): Promise<void> {
-    await this.system.load({ ...this.#load, kind: 'produce', firstRecord: this.#take(recordCount), recordCount })
+    await this.system.load({
+      ...this.#load,
+      kind: 'produce',
+      firstRecord: this.#reserveSequences(recordCount),
+      recordCount,
+    })
   }
 
   /** Runs a probe load, and calls `crash` while the probe is writing. Throws if the client does not support probes. */
@@ -61,7 +66,7 @@ export class CrashedTopic {
     crash: () => Promise<Result>,
   ): Promise<{ readonly outage: Outage; readonly crashed: Result }> {
     const recordCount = this.#load.partitionCount + Math.ceil((ratePerSecond * (LEAD_MS + TAIL_MS)) / MS_PER_SECOND)
-    const [result, crashed] = await this.#beside({ kind: 'probe', recordCount, ratePerSecond }, async () => {
+    const [result, crashed] = await this.#runDuringLoad({ kind: 'probe', recordCount, ratePerSecond }, async () => {
       await sleep(LEAD_MS)
       return await crash()
     })
@@ -78,10 +83,13 @@ export class CrashedTopic {
     const { partitionCount, directory } = this.#load
     const orderPath = join(directory, 'sweep-order')
     await rm(orderPath, { force: true })
-    const [result] = await this.#beside({ kind: 'sweep', recordCount: 2 * partitionCount, orderPath }, async () => {
-      await writeFile(`${orderPath}.new`, JSON.stringify(await between()))
-      await rename(`${orderPath}.new`, orderPath)
-    })
+    const [result] = await this.#runDuringLoad(
+      { kind: 'sweep', recordCount: 2 * partitionCount, orderPath },
+      async () => {
+        await writeFile(`${orderPath}.new`, JSON.stringify(await between()))
+        await rename(`${orderPath}.new`, orderPath)
+      },
+    )
     if (result?.sweep === undefined) throw new Error('the sweep found nothing')
     return result.sweep
   }
@@ -94,14 +102,14 @@ export class CrashedTopic {
   }
 
   /** Runs a load, and `action` as soon as it has written to every partition. */
-  async #beside<Result>(
+  async #runDuringLoad<Result>(
     load: Pick<SystemLoad, 'kind' | 'recordCount' | 'ratePerSecond' | 'orderPath'>,
     action: () => Promise<Result>,
   ): Promise<[LoadResult | null, Result]> {
     const readyPath = join(this.#load.directory, 'load-is-ready')
     await rm(readyPath, { force: true })
     let isOver = false
-    const whole = { ...this.#load, ...load, firstRecord: this.#take(load.recordCount), readyPath }
+    const whole = { ...this.#load, ...load, firstRecord: this.#reserveSequences(load.recordCount), readyPath }
     const loading = this.system.load(whole).finally(() => {
       isOver = true
     })
@@ -115,7 +123,7 @@ export class CrashedTopic {
     return await Promise.all([loading, acting()])
   }
 
-  #take(recordCount: number): number {
+  #reserveSequences(recordCount: number): number {
     const first = this.#next
     this.#next += recordCount
     return first

@@ -12,7 +12,7 @@ import type { DevCluster } from 'stratalog'
 import { z } from 'zod'
 import { GroupMember } from '../groups/group-member.ts'
 import { LatencyHistogram } from '../load/latency-histogram.ts'
-import { ownCluster } from '../systems/stratalog-system.ts'
+import { stratalogCluster } from '../systems/stratalog-system.ts'
 import type { RunningSystem } from '../systems/system.ts'
 import { watchIdle } from './idle-servers.ts'
 import { count, defineScenario, NS_PER_MS } from './scenario.ts'
@@ -33,7 +33,7 @@ type Figures = TurnSample['figures']
 const TOPIC = 'grouped'
 const SECOND_MS = 1000
 /** Number of concurrent joins, and of concurrent offset checks. */
-const AT_ONCE = 64
+const CONCURRENCY = 64
 
 /** One partition of the offsets topic, so that one broker coordinates all groups. */
 const SETTINGS = { 'offsets.topic.partitions': '1' }
@@ -43,7 +43,7 @@ export const groupsScenario = defineScenario(parametersSchema, (parameters, cont
     const { partitionCount, memberCount, committerCount } = parameters
     const groupCount = Math.ceil(parameters.groupCount * context.scale)
     const seconds = parameters.measuredSeconds * context.scale
-    const cluster = ownCluster(system)
+    const cluster = stratalogCluster(system)
     await system.createTopic({ name: TOPIC, partitionCount })
     using client = new GroupsClient(cluster.bootstrap.split(','))
     const members = Array.from({ length: groupCount * memberCount }, (_, i) => {
@@ -70,7 +70,7 @@ export const groupsScenario = defineScenario(parametersSchema, (parameters, cont
 
 async function joinAll(members: readonly GroupMember[], partitionsEach: number): Promise<number> {
   const startedAtMs = performance.now()
-  await someAtATime(members, (member) => member.join())
+  await forEachConcurrently(members, (member) => member.join())
   // The first members of a group release partitions for later ones.
   while (members.some((member) => !member.isSettled(partitionsEach))) await sleep(100)
   return (performance.now() - startedAtMs) / SECOND_MS
@@ -134,21 +134,24 @@ async function measureFailover(
   await members[0]!.commit()
   const unavailableMillisecondsMax = performance.now() - killedAtMs
   const groupIds = [...new Set(members.map(({ groupId }) => groupId))]
-  await someAtATime(groupIds, async (groupId) => {
+  await forEachConcurrently(groupIds, async (groupId) => {
     const { offsets } = await client.call(GroupsService.fetchOffsets, { groupId })
     const found = new Map(offsets.map(({ partition, offset }) => [partition!, offset!]))
-    const own = members.filter((member) => member.groupId === groupId)
-    for (const [partition, offset] of own.flatMap(({ acknowledged }) => [...acknowledged])) {
+    const groupMembers = members.filter((member) => member.groupId === groupId)
+    for (const [partition, offset] of groupMembers.flatMap(({ acknowledged }) => [...acknowledged])) {
       if ((found.get(partition) ?? -1) < offset) throw new Error(`${groupId} has lost offset ${offset} of ${partition}`)
     }
   })
   return { unavailableMillisecondsMax, allGroupsMilliseconds: performance.now() - killedAtMs }
 }
 
-async function someAtATime<Item>(items: readonly Item[], work: (item: Item) => Promise<unknown>): Promise<void> {
+async function forEachConcurrently<Item>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<unknown>,
+): Promise<void> {
   let next = 0
   const worker = async (): Promise<void> => {
     while (next < items.length) await work(items[next++]!)
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, worker))
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker))
 }

@@ -26,7 +26,7 @@ const JOBS_MAX = 10_000_000
 /**
  * Fraction of the jobs that may be taken one by one. The handler gets only half of the rest, so that no worker waits.
  */
-const TAKEN_SHARE = 0.3
+const TAKEN_FRACTION = 0.3
 
 export const queuesScenario = defineScenario(parametersSchema, (parameters, context) =>
   inTurns(context, async ({ contender, system, directory }) => {
@@ -55,7 +55,7 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
         firstRecord: gatheredCount,
       })
       const putCount = gatheredCount + (put?.writtenCount ?? 0)
-      const takenMax = Math.floor(putCount * TAKEN_SHARE)
+      const takenMax = Math.floor(putCount * TAKEN_FRACTION)
       const taken = await system.load({ ...common, ...measured, kind: 'queue-take', recordCount: takenMax })
       const leftCount = putCount - (taken?.writtenCount ?? 0)
       const worked = await system.load({

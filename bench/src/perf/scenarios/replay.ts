@@ -11,7 +11,7 @@ import { z } from 'zod'
 import { Meter } from '../load/meter.ts'
 import { decodeBare } from '../replay/bare-decoder.ts'
 import { ReplayedTopic } from '../replay/replayed-topic.ts'
-import { ownCluster } from '../systems/stratalog-system.ts'
+import { stratalogCluster } from '../systems/stratalog-system.ts'
 import { count, defineScenario, MEBIBYTE, MEGABYTE, MILLION, type ScenarioContext } from './scenario.ts'
 import { inTurns, type Turn, type TurnSample } from './turns.ts'
 import { measureWriterEffect } from './writer-effect.ts'
@@ -43,7 +43,7 @@ export const replayScenario = defineScenario(parametersSchema, (parameters, cont
   inTurns(context, async (turn) => {
     const { system, directory } = turn
     const { valueBytes, partitionCount } = parameters
-    const { bootstrap, brokers } = ownCluster(system)
+    const { bootstrap, brokers } = stratalogCluster(system)
     if (brokers.length > 1) throw new RangeError('replay reads the files of one broker: it needs a class with one copy')
     const recordCount = Math.ceil((parameters.mebibytes * MEBIBYTE * context.scale) / valueBytes)
     await system.createTopic({ name: TOPIC, partitionCount })

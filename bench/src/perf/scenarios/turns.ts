@@ -6,7 +6,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { inScratchDirectory } from '../cluster/scratch-directory.ts'
 import { noiseBetween, readCpuTimes } from '../host-usage/cpu-times.ts'
-import { profiledAs } from '../profiles/profile-flags.ts'
+import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import type { Sample } from '../results/samples.ts'
 import type { Contender } from '../systems/contender.ts'
 import { isReplicated, type RunningSystem } from '../systems/system.ts'
@@ -60,7 +60,7 @@ function runTurn(
     const { durabilityClass, client } = contender
     const brokerCount = isReplicated(durabilityClass) ? BROKER_COUNT : 1
     const { brokerSettings } = context
-    const nodeFlags = profiledAs(context.nodeFlags, turnDirectory(contender))
+    const nodeFlags = withProfileSubdirectory(context.nodeFlags, turnDirectory(contender))
     const options = { durabilityClass, client, brokerCount, directory, brokerSettings, nodeFlags }
     await using system = await contender.kind.start(options)
     context.onSettings(contender, system.settings)

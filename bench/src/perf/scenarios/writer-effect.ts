@@ -18,7 +18,7 @@ export interface WriterEffect<Result> {
 
 const TOPIC = 'live'
 /** Fraction of the records that are sent as an unmeasured warm-up. */
-const WARM_UP_SHARE = 0.25
+const WARM_UP_FRACTION = 0.25
 
 /** @param work repeated until the writer finishes. The first run always completes; the signal may abort later runs. */
 export async function measureWriterEffect<Result>(
@@ -27,7 +27,7 @@ export async function measureWriterEffect<Result>(
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<WriterEffect<Result>> {
   const recordCount = Math.ceil(ratePerSecond * seconds)
-  const warmUpCount = Math.floor(recordCount * WARM_UP_SHARE)
+  const warmUpCount = Math.floor(recordCount * WARM_UP_FRACTION)
   const load: SystemLoad = {
     kind: 'paced-produce',
     topic: TOPIC,

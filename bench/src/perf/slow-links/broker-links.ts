@@ -39,16 +39,16 @@ export async function measureBrokers(
     await cluster.client.admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: 3 })
     await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
     await using producer = createProducer(cluster.client)
-    const acksMs = await single(producer)
-    const bytesPerSecond = await bulk(producer, seconds)
-    const gapMs = await gap(cluster, producer)
+    const acksMs = await measureSingleRecords(producer)
+    const bytesPerSecond = await measureThroughput(producer, seconds)
+    const gapMs = await measureFailover(cluster, producer)
     return { bytesPerSecond, ackMs: percentile(acksMs, 0.5), slowestAckMs: Math.max(...acksMs), gapMs }
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
 }
 
-async function single(producer: Producer): Promise<number[]> {
+async function measureSingleRecords(producer: Producer): Promise<number[]> {
   const tookMs: number[] = []
   for (let count = 0; count < SINGLE_COUNT; count++) {
     const startedMs = performance.now()
@@ -58,7 +58,7 @@ async function single(producer: Producer): Promise<number[]> {
   return tookMs
 }
 
-async function bulk(producer: Producer, seconds: number): Promise<number> {
+async function measureThroughput(producer: Producer, seconds: number): Promise<number> {
   const startedMs = performance.now()
   let count = 0
   while (performance.now() < startedMs + seconds * 1000) {
@@ -70,7 +70,7 @@ async function bulk(producer: Producer, seconds: number): Promise<number> {
 }
 
 /** @returns ms from the leader's death to an acknowledgement by the next one */
-async function gap(cluster: ChaosCluster, producer: Producer): Promise<number> {
+async function measureFailover(cluster: ChaosCluster, producer: Producer): Promise<number> {
   const leader = cluster.broker((await cluster.leaderOf(TOPIC, 0)) ?? 1)
   const startedMs = performance.now()
   await leader.kill()

@@ -6,7 +6,7 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { percentile } from '../results/statistics.ts'
 
-export interface LineKind {
+export interface LinkProperties {
   readonly megabitsPerSecond: number
   readonly roundTripMs: number
 }
@@ -31,7 +31,7 @@ const WARM_UP_ROUND_TRIPS = 10
 /** Random, so that they do not compress. */
 const VALUES: readonly Buffer[] = Array.from({ length: 64 }, () => randomBytes(VALUE_BYTES))
 
-export async function measureClient(kind: LineKind, seconds: number): Promise<ClientLinkResult> {
+export async function measureClient(kind: LinkProperties, seconds: number): Promise<ClientLinkResult> {
   const bytesPerSecond = (kind.megabitsPerSecond * 1e6) / 8
   await using broker = await startDistantBroker({ bytesPerSecond, delayMs: kind.roundTripMs / 2 })
   await using client = createClient({ bootstrap: broker.bootstrap })

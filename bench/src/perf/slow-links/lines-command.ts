@@ -19,7 +19,7 @@ interface Flags {
 }
 
 /** Minimum link utilization. */
-const SHARE_BAR = 0.7
+const UTILIZATION_MIN = 0.7
 const BROKER_HEAD = [
   'between brokers, round trip',
   'written',
@@ -63,7 +63,7 @@ async function run({ rates, delays, brokerDelays, seconds, out }: Flags): Promis
     const figures = [`${(bytesPerSecond / 1e6).toFixed(1)} MB/s`, ...[ackMs, slowestAckMs, gapMs].map(milliseconds)]
     print([`${roundTripMs} ms`, ...figures])
   }
-  if (all.some(({ writeShare, readShare }) => Math.min(writeShare, readShare) < SHARE_BAR)) process.exitCode = 1
+  if (all.some(({ writeShare, readShare }) => Math.min(writeShare, readShare) < UTILIZATION_MIN)) process.exitCode = 1
 }
 
 function print(cells: readonly string[]): void {

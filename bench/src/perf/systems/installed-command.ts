@@ -12,27 +12,27 @@ const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
 const COMMAND = join(ROOT, 'deploy', 'dist', 'main.js')
 /** Makes processes start from bundled programs, as in `npm test`. */
 const HOOK = join(ROOT, 'deploy', 'checks', 'quick-imports.mjs')
-const JOIN = join(ROOT, 'deploy', 'packaging', 'join-command.mjs')
+const BUNDLE_SCRIPT = join(ROOT, 'deploy', 'packaging', 'join-command.mjs')
 /** Parent of the bundle directories, one per benchmark process. */
-const JOINED = join(ROOT, 'node_modules', '.cache', 'installed-command')
+const BUNDLES_DIRECTORY = join(ROOT, 'node_modules', '.cache', 'installed-command')
 
 let flags: Promise<readonly string[]> | null = null
 
 /** Node flags that make this checkout's CLI start from the bundles, which are built once per run. */
 export function installedCommandFlags(): Promise<readonly string[]> {
-  flags ??= joinCommand()
+  flags ??= bundleCommand()
   return flags
 }
 
-async function joinCommand(): Promise<readonly string[]> {
+async function bundleCommand(): Promise<readonly string[]> {
   // Brokers that run from source do not use the bundles.
   if (import.meta.filename.endsWith('.ts')) return []
-  const outdir = join(JOINED, String(process.pid))
+  const outdir = join(BUNDLES_DIRECTORY, String(process.pid))
   await mkdir(outdir, { recursive: true })
-  for (const run of await readdir(JOINED)) {
-    if (!isRunning(Number(run))) await rm(join(JOINED, run), { recursive: true, force: true })
+  for (const run of await readdir(BUNDLES_DIRECTORY)) {
+    if (!isRunning(Number(run))) await rm(join(BUNDLES_DIRECTORY, run), { recursive: true, force: true })
   }
-  await promisify(execFile)(process.execPath, [JOIN, outdir])
+  await promisify(execFile)(process.execPath, [BUNDLE_SCRIPT, outdir])
   const programs = join(outdir, 'programs.json')
   await writeFile(programs, JSON.stringify({ [urlOf(COMMAND)]: urlOf(join(outdir, 'main.js')) }))
   // Read by the module hook in each child process.

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { inScratchDirectory } from '../cluster/scratch-directory.ts'
-import { ownCluster, stratalogSystem } from './stratalog-system.ts'
+import { stratalogCluster, stratalogSystem } from './stratalog-system.ts'
 
 test('a run that is ended by hand kills its brokers before it removes their folder', async (t) => {
   const parent = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
@@ -13,7 +13,7 @@ test('a run that is ended by hand kills its brokers before it removes their fold
   await inScratchDirectory(parent, async (directory) => {
     const options = { durabilityClass: 'D2', brokerCount: 1, client: 'stratalog', brokerSettings: {} } as const
     await using system = await stratalogSystem.start({ ...options, directory, nodeFlags: [] })
-    const { exited } = ownCluster(system).broker(1)
+    const { exited } = stratalogCluster(system).broker(1)
     const [first] = process.listeners('exit')
     first?.call(process, 1)
     equal(await exited, 'was ended by SIGKILL')

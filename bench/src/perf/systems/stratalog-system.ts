@@ -9,7 +9,7 @@ import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from '../competit
 import { kafkaInstallation } from '../competitors/kafka/kafka-recipe.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
-import { profiledAs } from '../profiles/profile-flags.ts'
+import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
 import { ownVersion } from '../results/run-file.ts'
 import { installedCommandFlags } from './installed-command.ts'
 import {
@@ -30,7 +30,7 @@ export const stratalogSystem: SystemKind = {
   classes: ['D1', 'D2', 'D3', 'D4'],
   clients: ['stratalog', ...KAFKA_CLIENTS],
   recipe: null,
-  installation: ownInstallation,
+  installation: stratalogInstallation,
   start: async (options) => {
     const { brokerCount, client, directory, brokerSettings, nodeFlags } = options
     const commandFlags = await installedCommandFlags()
@@ -40,14 +40,14 @@ export const stratalogSystem: SystemKind = {
       dataDir: directory,
       basePort: 0,
       settings: { 'log.level': 'warn', ...tlsSettings, ...brokerSettings },
-      nodeFlags: (brokerId) => [...commandFlags, ...profiledAs(nodeFlags, nameOf(brokerId))],
+      nodeFlags: (brokerId) => [...commandFlags, ...withProfileSubdirectory(nodeFlags, nameOf(brokerId))],
     })
     return new StratalogSystem(cluster, options)
   },
 }
 
 /** Returns the cluster, for scenarios that support only Stratalog. Throws for other systems. */
-export function ownCluster(system: RunningSystem): DevCluster {
+export function stratalogCluster(system: RunningSystem): DevCluster {
   if (!(system instanceof StratalogSystem)) throw new RangeError('this scenario runs with stratalog only')
   return system.cluster
 }
@@ -137,7 +137,7 @@ async function securedBy(directory: string): Promise<Record<string, string>> {
 }
 
 /** Stratalog is always installed. A Kafka client that is used with it must be installed separately. */
-async function ownInstallation(client = ''): Promise<Installation> {
+async function stratalogInstallation(client = ''): Promise<Installation> {
   const needed = isKafkaClient(client) ? await kafkaInstallation() : null
   return needed?.kind === 'missing' ? needed : { kind: 'installed', version: await ownVersion() }
 }

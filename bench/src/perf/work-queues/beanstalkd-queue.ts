@@ -1,6 +1,6 @@
 /** Beanstalkd over one connection, with pipelined commands. */
 import { BeanstalkdConnection } from '../clients/beanstalkd-connection.ts'
-import { type OpenWorkQueue, workInLanes } from './work-queue.ts'
+import { type OpenWorkQueue, workByPolling } from './work-queue.ts'
 
 const TIME_TO_RUN_S = 600
 
@@ -16,7 +16,7 @@ export const openBeanstalkdQueue: OpenWorkQueue = async ({ address, queue }) => 
   return {
     put: async (value) => void (await connection.call(`put 0 0 ${TIME_TO_RUN_S} ${value.length}`, 'INSERTED', value)),
     takeOne,
-    work: (prefetch, handle) => workInLanes(prefetch, takeOne, handle),
+    work: (prefetch, handle) => workByPolling(prefetch, takeOne, handle),
     [Symbol.asyncDispose]: async () => connection.close(),
   }
 }

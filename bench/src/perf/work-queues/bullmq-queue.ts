@@ -34,14 +34,14 @@ export const openBullmqQueue: OpenWorkQueue = async ({ address, queue: name }) =
   const [host, port] = address.split(':')
   const connection = { host, port: Number(port), maxRetriesPerRequest: null }
   const queue = new Queue(name, { connection })
-  let byHand: BullWorker | null = null
+  let manualWorker: BullWorker | null = null
   return {
     put: async (value) => {
       await queue.add('job', { value: value.toString(ENCODING) }, { removeOnComplete: true })
     },
     takeOne: async () => {
-      byHand ??= new Worker(name, null, { connection, autorun: false })
-      const job = await byHand.getNextJob(TOKEN)
+      manualWorker ??= new Worker(name, null, { connection, autorun: false })
+      const job = await manualWorker.getNextJob(TOKEN)
       if (job === undefined) throw new Error('BullMQ has no job')
       await job.moveToCompleted(null, TOKEN, false)
       return Buffer.from(job.data.value, ENCODING)
@@ -56,7 +56,7 @@ export const openBullmqQueue: OpenWorkQueue = async ({ address, queue: name }) =
       await worker.close()
     },
     [Symbol.asyncDispose]: async () => {
-      await byHand?.close()
+      await manualWorker?.close()
       await queue.close()
     },
   }

@@ -15,8 +15,8 @@ interface DueJob {
   readonly dueMs: number
 }
 
-const TOGETHER = 250
-const CALLS = 4
+const JOBS_PER_PUT = 250
+const CONCURRENT_PUTS = 4
 const MEMORY_EVERY_MS = 15_000
 const MIB = 1024 * 1024
 
@@ -31,7 +31,7 @@ const { bootstrap, jobs, minutes, lead } = new Command('delays')
 await using client = createClient({ bootstrap, requestTimeoutMs: 60_000 })
 await using queue = createQueue<DueJob>(client, `delays-${Date.now()}`)
 const beginMs = Date.now() + lead * 1000
-const stepMs = (minutes * 60_000 * TOGETHER) / jobs
+const stepMs = (minutes * 60_000 * JOBS_PER_PUT) / jobs
 
 await putAll()
 if (Date.now() > beginMs) throw new Error(`not all jobs were put after ${lead} s: give more time with --lead`)
@@ -54,13 +54,16 @@ async function putAll(): Promise<void> {
   const put = async (): Promise<void> => {
     while (next < jobs) {
       const first = next
-      next += TOGETHER
-      const dueMs = Math.round(beginMs + (first / TOGETHER) * stepMs)
-      const values = Array.from({ length: Math.min(TOGETHER, jobs - first) }, (_, i) => ({ number: first + i, dueMs }))
+      next += JOBS_PER_PUT
+      const dueMs = Math.round(beginMs + (first / JOBS_PER_PUT) * stepMs)
+      const values = Array.from({ length: Math.min(JOBS_PER_PUT, jobs - first) }, (_, i) => ({
+        number: first + i,
+        dueMs,
+      }))
       await queue.putMany(values, { at: new Date(dueMs) })
     }
   }
-  await Promise.all(Array.from({ length: CALLS }, put))
+  await Promise.all(Array.from({ length: CONCURRENT_PUTS }, put))
 }
 
 async function work() {

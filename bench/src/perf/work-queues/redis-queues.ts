@@ -3,7 +3,7 @@
  * they are in flight (`LMOVE`, `LREM`). The other uses a stream with a consumer group (`XREADGROUP`, `XACK`).
  */
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
-import { type OpenWorkQueue, workInLanes } from './work-queue.ts'
+import { type OpenWorkQueue, workByPolling } from './work-queue.ts'
 
 type Argument = string | number | Buffer
 
@@ -24,16 +24,16 @@ async function connect(address: string): Promise<Redis> {
 
 export const openRedisList: OpenWorkQueue = async ({ address, queue }) => {
   const redis = await connect(address)
-  const underWay = `${queue}:under-way`
+  const inFlightList = `${queue}:under-way`
   const takeOne = async (): Promise<Buffer> => {
-    const value = (await redis.callBuffer('LMOVE', queue, underWay, 'RIGHT', 'LEFT')) as Buffer
-    await redis.callBuffer('LREM', underWay, -1, value)
+    const value = (await redis.callBuffer('LMOVE', queue, inFlightList, 'RIGHT', 'LEFT')) as Buffer
+    await redis.callBuffer('LREM', inFlightList, -1, value)
     return value
   }
   return {
     put: async (value) => void (await redis.callBuffer('LPUSH', queue, value)),
     takeOne,
-    work: (prefetch, handle) => workInLanes(prefetch, takeOne, handle),
+    work: (prefetch, handle) => workByPolling(prefetch, takeOne, handle),
     [Symbol.asyncDispose]: async () => redis.disconnect(),
   }
 }

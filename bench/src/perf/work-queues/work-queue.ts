@@ -24,14 +24,14 @@ export interface QueueTarget {
 export type OpenWorkQueue = (target: QueueTarget) => Promise<WorkQueue>
 
 /** Runs `count` concurrent loops of `takeOne`, for systems without push delivery. */
-export async function workInLanes(
+export async function workByPolling(
   count: number,
   takeOne: () => Promise<Buffer>,
   handle: (value: Buffer) => boolean,
 ): Promise<void> {
   let isOver = false
-  const lane = async (): Promise<void> => {
+  const takeLoop = async (): Promise<void> => {
     while (!isOver) if (!handle(await takeOne())) isOver = true
   }
-  await Promise.all(Array.from({ length: count }, lane))
+  await Promise.all(Array.from({ length: count }, takeLoop))
 }

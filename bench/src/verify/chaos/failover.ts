@@ -42,23 +42,23 @@ export async function runFailover(options: FailoverOptions): Promise<number> {
     await sleep(TRANSFER_WINDOW_MS)
     const baseline: Window[] = []
     for (let round = 0; round < rounds; round++)
-      baseline.push(await windowOf(probe, TRANSFER_WINDOW_MS, async () => {}))
+      baseline.push(await observeWindow(probe, TRANSFER_WINDOW_MS, async () => {}))
     log(renderGaps('baseline without faults', gapsOf(baseline)))
     const transfers: Window[] = []
     if (brokerCount > 1) {
       for (let round = 0; round < rounds; round++) {
-        transfers.push(await windowOf(probe, TRANSFER_WINDOW_MS, () => transfer(cluster)))
+        transfers.push(await observeWindow(probe, TRANSFER_WINDOW_MS, () => transfer(cluster)))
       }
     }
     const kills: Window[] = []
     for (let round = 0; round < rounds; round++) {
       const leader = cluster.broker((await cluster.leaderOf(TOPIC, 0)) ?? 1)
-      kills.push(await windowOf(probe, KILL_WINDOW_MS, () => leader.kill()))
+      kills.push(await observeWindow(probe, KILL_WINDOW_MS, () => leader.kill()))
       await leader.start()
       await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
       log(`kill ${round + 1} of broker ${leader.brokerId}: ${kills.at(-1)!.gapMs.toFixed(0)} ms`)
     }
-    return summary(transfers, kills, probe.counts, log)
+    return printSummary(transfers, kills, probe.counts, log)
   } finally {
     await probe.stop()
   }
@@ -70,7 +70,7 @@ function gapsOf(windows: readonly Window[]): number[] {
   return windows.map(({ gapMs }) => gapMs)
 }
 
-async function windowOf(probe: Probe, windowMs: number, event: () => Promise<void>): Promise<Window> {
+async function observeWindow(probe: Probe, windowMs: number, event: () => Promise<void>): Promise<Window> {
   probe.takeGap()
   await event()
   await sleep(windowMs)
@@ -85,7 +85,7 @@ async function transfer(cluster: ChaosCluster): Promise<void> {
   await cluster.client.admin.transferLeader(TOPIC, 0, to, { timeoutMs: 10_000 })
 }
 
-function summary(
+function printSummary(
   transfers: readonly Window[],
   kills: readonly Window[],
   counts: Readonly<Record<string, number>>,

@@ -83,7 +83,7 @@ const SERVICE_KILLS = 200
 const VALUE_BYTES = 700
 const DISK_BYTES_MIN = 128 * 1024 * 1024
 /** Set in the environment of a process that may mount disks. */
-const OWN_MOUNTS = 'CHAOS_OWN_MOUNTS'
+const MOUNT_NAMESPACE_VARIABLE = 'CHAOS_OWN_MOUNTS'
 /** Time for which the feed continues after the last fault. */
 const FEED_TAIL_MS = 20_000
 
@@ -143,7 +143,7 @@ async function main(): Promise<number> {
     log(`NO REAL DISKS: none can be mounted here (${reason}). The brokers' disks only simulate being full.`)
   }
   const seed = flags.seed ?? randomInt(2 ** 31)
-  const replayHint = `to run it again: ${replay(flags, seed)}`
+  const replayHint = `to run it again: ${replayCommand(flags, seed)}`
   log(`seed ${seed}; ${replayHint}`)
   const common: FaultRunOptions = {
     seed,
@@ -165,12 +165,12 @@ async function main(): Promise<number> {
 }
 
 function hasOwnMounts(): boolean {
-  return process.env[OWN_MOUNTS] === '1'
+  return process.env[MOUNT_NAMESPACE_VARIABLE] === '1'
 }
 
 /** Reruns the same command with permission to mount disks that no other process sees. */
 async function rerunWithOwnMounts(): Promise<number> {
-  const env = { ...process.env, [OWN_MOUNTS]: '1' }
+  const env = { ...process.env, [MOUNT_NAMESPACE_VARIABLE]: '1' }
   const child = spawnWithSmallDisks([...process.execArgv, ...process.argv.slice(1)], { stdio: 'inherit', env })
   const [status] = await once(child, 'exit')
   return status ?? 1
@@ -244,13 +244,13 @@ function diskBytesFor({ rate, minutes }: Flags): number {
   return Math.ceil(rate * (minutes + 1) * 60 * VALUE_BYTES + DISK_BYTES_MIN)
 }
 
-function replay(flags: Flags, seed: number): string {
+function replayCommand(flags: Flags, seed: number): string {
   const { scenario, minutes, brokers, clients, rate, faults, rounds, lossy } = flags
   const { members, partitions, records, sessionTimeout, input, idlePartitions } = flags
   const groupFlags = { members, partitions, records, 'session-timeout': sessionTimeout, input }
   const given = { scenario, seed, minutes, brokers, clients, rate, faults, rounds, lossy }
-  const ownFlags = scenario === 'groups' ? groupFlags : { 'idle-partitions': idlePartitions }
-  const all = Object.entries({ ...given, ...ownFlags })
+  const scenarioFlags = scenario === 'groups' ? groupFlags : { 'idle-partitions': idlePartitions }
+  const all = Object.entries({ ...given, ...scenarioFlags })
   return [
     'npm run chaos --',
     ...all.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`])),

@@ -90,7 +90,7 @@ export class HistoryChecker {
         )
         break
       case 'place':
-        this.#track(event.consumer, event.partition).seek(event.offset)
+        this.#trackerOf(event.consumer, event.partition).seek(event.offset)
         break
       case 'ask': {
         const { highest, highestLeader } = this.#partition(event.partition)
@@ -116,7 +116,7 @@ export class HistoryChecker {
       for (const name of Object.keys(totals) as (keyof typeof totals)[]) totals[name] += counts[name]
     }
     for (const partition of this.#partitions.values()) partition.finish()
-    for (const track of this.#consumers.values()) track.finish()
+    for (const tracker of this.#consumers.values()) tracker.finish()
     const log = {
       writers: [...this.#writers.values()],
       writer: (producer: number, partition: number) => this.#writer(producer, partition),
@@ -167,13 +167,13 @@ export class HistoryChecker {
 
   #poll(event: PollEvent): void {
     const partition = this.#partition(event.partition)
-    const track = this.#track(event.consumer, event.partition)
+    const tracker = this.#trackerOf(event.consumer, event.partition)
     const by = `consumer ${event.consumer}`
     let isInternal = false
     for (const [offset, producer, first, count] of event.runs) {
       const writer = this.#writer(producer, event.partition)
       for (let index = 0; index < count; index++) {
-        track.read(offset + index, isInternal)
+        tracker.read(offset + index, isInternal)
         isInternal = true
         writer.read(first + index, offset + index, event.leader ?? Number.POSITIVE_INFINITY, by)
         partition.recordRead(offset + index, event.epoch)
@@ -217,13 +217,13 @@ export class HistoryChecker {
     return writer
   }
 
-  #track(consumer: number, partition: number): ConsumerTracker {
+  #trackerOf(consumer: number, partition: number): ConsumerTracker {
     const key = `${consumer}/${partition}`
-    let track = this.#consumers.get(key)
-    if (track === undefined) {
-      track = new ConsumerTracker(consumer, this.#partition(partition), this.#anomalies)
-      this.#consumers.set(key, track)
+    let tracker = this.#consumers.get(key)
+    if (tracker === undefined) {
+      tracker = new ConsumerTracker(consumer, this.#partition(partition), this.#anomalies)
+      this.#consumers.set(key, tracker)
     }
-    return track
+    return tracker
   }
 }

@@ -21,7 +21,7 @@ interface Range {
 }
 
 /** The state of one group in one partition. */
-interface Track {
+interface GroupPartition {
   readonly group: string
   readonly partition: number
   readonly committed: Range[]
@@ -37,38 +37,39 @@ export interface ProcessedContext {
 }
 
 export class ProcessedOffsets {
-  readonly #tracks = new Map<string, Track>()
+  readonly #groupPartitions = new Map<string, GroupPartition>()
 
   constructor(groupOffsets: readonly GroupOffset[]) {
-    for (const { group, partition, offset } of groupOffsets) this.#track(group, partition).groupOffset = offset
+    for (const { group, partition, offset } of groupOffsets)
+      this.#groupPartitionOf(group, partition).groupOffset = offset
   }
 
   /** @param isCommitted whether the transaction is committed; null = unknown */
   add(range: Range & { readonly partition: number }, group: string, isCommitted: true | null): void {
-    const { committed, uncertain } = this.#track(group, range.partition)
+    const { committed, uncertain } = this.#groupPartitionOf(group, range.partition)
     const ranges = isCommitted === null ? uncertain : committed
     ranges.push(range)
   }
 
   check(context: ProcessedContext): void {
-    for (const track of this.#tracks.values()) checkTrack(track, context)
+    for (const groupPartition of this.#groupPartitions.values()) checkGroupPartition(groupPartition, context)
   }
 
-  #track(group: string, partition: number): Track {
+  #groupPartitionOf(group: string, partition: number): GroupPartition {
     const key = `${partition}/${group}`
-    let track = this.#tracks.get(key)
-    if (track === undefined) {
-      track = { group, partition, committed: [], uncertain: [], groupOffset: null }
-      this.#tracks.set(key, track)
+    let groupPartition = this.#groupPartitions.get(key)
+    if (groupPartition === undefined) {
+      groupPartition = { group, partition, committed: [], uncertain: [], groupOffset: null }
+      this.#groupPartitions.set(key, groupPartition)
     }
-    return track
+    return groupPartition
   }
 }
 
-function checkTrack(track: Track, { anomalies, partition, nameOf }: ProcessedContext): void {
-  const { group, committed, uncertain, groupOffset } = track
-  const name = `group ${group}, partition ${track.partition}`
-  const log = partition(track.partition)
+function checkGroupPartition(groupPartition: GroupPartition, { anomalies, partition, nameOf }: ProcessedContext): void {
+  const { group, committed, uncertain, groupOffset } = groupPartition
+  const name = `group ${group}, partition ${groupPartition.partition}`
+  const log = partition(groupPartition.partition)
   const checkPassed = (from: number, to: number): void => {
     const passed = log.valueBetween(from - 1, to)
     if (passed === null || uncertain.some(({ first, end }) => first < to && end > from)) return
@@ -89,7 +90,7 @@ function checkTrack(track: Track, { anomalies, partition, nameOf }: ProcessedCon
   if (last !== null && last.end > groupOffset && log.valueBetween(groupOffset - 1, last.end) !== null) {
     const { transaction, end } = last
     anomalies.add('torn-transaction', () => {
-      return `${nameOf(transaction)} has processed partition ${track.partition} up to ${end}, and group ${group} has committed ${groupOffset}`
+      return `${nameOf(transaction)} has processed partition ${groupPartition.partition} up to ${end}, and group ${group} has committed ${groupOffset}`
     })
   } else checkPassed(last?.end ?? 0, groupOffset)
 }

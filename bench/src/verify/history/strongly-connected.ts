@@ -40,7 +40,7 @@ export function stronglyConnected(graph: Graph): number[][] {
   /** When a node was first visited, from 1; 0 = not yet. */
   const visits = new Uint32Array(nodeCount)
   /** Tarjan's low link: the lowest visit number of a node that is known to be in the same component. */
-  const roots = new Uint32Array(nodeCount)
+  const lowLinks = new Uint32Array(nodeCount)
   const nextTargets = new Uint32Array(nodeCount)
   const components: number[][] = []
   /** Visited nodes that are not yet assigned to a component. */
@@ -51,7 +51,7 @@ export function stronglyConnected(graph: Graph): number[][] {
   const visit = (node: number): void => {
     visitCount++
     visits[node] = visitCount
-    roots[node] = visitCount
+    lowLinks[node] = visitCount
     path.push(node)
     pending.push(node)
     isPending[node] = 1
@@ -59,8 +59,8 @@ export function stronglyConnected(graph: Graph): number[][] {
   const leave = (node: number): void => {
     path.pop()
     const before = path.at(-1)
-    if (before !== undefined) roots[before] = Math.min(roots[before]!, roots[node]!)
-    if (roots[node] !== visits[node]) return
+    if (before !== undefined) lowLinks[before] = Math.min(lowLinks[before]!, lowLinks[node]!)
+    if (lowLinks[node] !== visits[node]) return
     const component = pending.splice(pending.lastIndexOf(node))
     for (const each of component) isPending[each] = 0
     if (component.length > 1) components.push(component)
@@ -71,7 +71,7 @@ export function stronglyConnected(graph: Graph): number[][] {
       const target = graph.target(node, nextTargets[node]!++)
       if (target === null) leave(node)
       else if (visits[target] === 0) visit(target)
-      else if (isPending[target] === 1) roots[node] = Math.min(roots[node]!, visits[target]!)
+      else if (isPending[target] === 1) lowLinks[node] = Math.min(lowLinks[node]!, visits[target]!)
     }
   }
   return components

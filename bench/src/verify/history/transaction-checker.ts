@@ -21,7 +21,7 @@ export interface TransactionCounts {
   readonly unknownCommitted: number
 }
 
-export interface SeenLog {
+export interface ObservedLog {
   readonly writers: readonly WriterLedger[]
   writer(producer: number, partition: number): WriterLedger
   partition(number: number): PartitionLedger
@@ -33,11 +33,11 @@ const MISSING = 2
 
 export class TransactionChecker {
   readonly #transactions: TransactionLedger
-  readonly #log: SeenLog
+  readonly #log: ObservedLog
   readonly #anomalies: AnomalyLedger
   readonly #seen = new ChunkedNumbers(0)
 
-  constructor(transactions: TransactionLedger, log: SeenLog, anomalies: AnomalyLedger) {
+  constructor(transactions: TransactionLedger, log: ObservedLog, anomalies: AnomalyLedger) {
     this.#transactions = transactions
     this.#log = log
     this.#anomalies = anomalies

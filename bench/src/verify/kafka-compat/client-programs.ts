@@ -72,7 +72,7 @@ export async function prepareClient(name: string): Promise<ClientProgram> {
 }
 
 /** Stratalog's own client, with the same command line as the others. */
-export function ownProgram(): ClientProgram {
+export function stratalogProgram(): ClientProgram {
   return { name: 'stratalog', ...inNode('stratalog.mjs') }
 }
 

@@ -24,7 +24,7 @@ export async function pythonGrpcProgram(): Promise<ClientProgram> {
   const [program = '', connect = ''] = await sourcesOf('python', 'worker.py')
   const text = program.replace(/^def connect\(.*\n(?: .*\n)+/m, () => connect)
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
-  const directory = await generated('python', text, async (fresh) => {
+  const directory = await cachedDirectory('python', text, async (fresh) => {
     await writeFile(join(fresh, 'worker.py'), text)
     await compileSchema([`--python_out=${fresh}`, `--grpc_python_out=${fresh}`], { PYTHONPATH: packages })
   })
@@ -35,7 +35,7 @@ export async function pythonGrpcProgram(): Promise<ClientProgram> {
 export async function goGrpcProgram(): Promise<ClientProgram> {
   const blocks = await sourcesOf('go', 'main.go')
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
-  const directory = await generated('go', blocks.join(), async (fresh) => {
+  const directory = await cachedDirectory('go', blocks.join(), async (fresh) => {
     const options = { cwd: fresh, timeoutMs: INSTALL_MS }
     const plugins = join(fresh, 'plugins')
     await mkdir(plugins)
@@ -60,7 +60,11 @@ async function sourcesOf(language: string, fileName: string): Promise<string[]> 
 }
 
 /** Returns a directory that is cached by a hash of `text` and the schema. Calls `fill` if it does not exist yet. */
-async function generated(language: string, text: string, fill: (fresh: string) => Promise<void>): Promise<string> {
+async function cachedDirectory(
+  language: string,
+  text: string,
+  fill: (fresh: string) => Promise<void>,
+): Promise<string> {
   const hash = createHash('sha256').update(text)
   for (const file of SCHEMA_FILES) hash.update(await readFile(file))
   const directory = join(COMPETITORS_DIRECTORY, 'grpc-clients', `${language}-${hash.digest('hex').slice(0, 16)}`)

@@ -24,7 +24,7 @@ export class RecordingProxy implements AsyncDisposable {
   static async start(port: number, brokerPort: number): Promise<RecordingProxy> {
     const server = createServer()
     const proxy = new RecordingProxy(server)
-    server.on('connection', (client) => proxy.#join(client, connect(brokerPort, '127.0.0.1')))
+    server.on('connection', (client) => proxy.#forward(client, connect(brokerPort, '127.0.0.1')))
     server.listen(port, '127.0.0.1')
     await once(server, 'listening')
     return proxy
@@ -36,7 +36,7 @@ export class RecordingProxy implements AsyncDisposable {
     await once(this.#server, 'close')
   }
 
-  #join(client: Socket, broker: Socket): void {
+  #forward(client: Socket, broker: Socket): void {
     /**
      * Requests in flight, used to match responses. A Produce with acks=0 would break that, but no client here sends
      * one.

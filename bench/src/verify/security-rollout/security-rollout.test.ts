@@ -19,7 +19,7 @@ import {
   type Access,
   openClient,
   openKafkaSender,
-  openOwnSender,
+  openStratalogSender,
   SteadyReader,
   SteadyWriter,
 } from './steady-clients.ts'
@@ -142,7 +142,7 @@ test('an open cluster is secured by rolling restarts, and no client fails or mis
   const administrator = await initSecurity(brokers, stranger)
 
   const clients = [
-    new SteadyWriter('own', TOPIC, openOwnSender),
+    new SteadyWriter('own', TOPIC, openStratalogSender),
     new SteadyWriter('kafkajs', TOPIC, openKafkaSender),
     new SteadyReader(TOPIC, GROUP),
   ] as const

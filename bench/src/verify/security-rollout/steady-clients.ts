@@ -31,7 +31,7 @@ export function openClient({ bootstrap, secured }: Access): Client {
 }
 
 /** Stratalog's own producer, with its defaults: idempotent, acknowledged by a majority. */
-export const openOwnSender: OpenSender = async (access, topic) => {
+export const openStratalogSender: OpenSender = async (access, topic) => {
   const client = openClient(access)
   const producer = createProducer(client)
   const send: Send = async (value) => void (await producer.send({ topic, value }))

@@ -13,8 +13,8 @@ import { runSimCommand } from '@stratalog/broker/simulation'
 import {
   type BrokerSimulator,
   brokerSimulator,
+  DRAWN_PARTITIONS_MAX,
   everyFaultSimulator,
-  OWN_PARTITIONS_MAX,
   powerLossSimulator,
   withHangingDisks,
   withPartitions,
@@ -32,11 +32,11 @@ const OPTIONS = {
 /** Separates this command's options from the remaining arguments. */
 function parse(args: string[]) {
   const { values, tokens } = parseArgs({ args, options: OPTIONS, strict: false, tokens: true })
-  const own = tokens.flatMap((token) => {
+  const optionIndexes = tokens.flatMap((token) => {
     if (token.kind !== 'option' || !(token.name in OPTIONS)) return []
     return token.value === undefined || token.inlineValue ? [token.index] : [token.index, token.index + 1]
   })
-  return { values, rest: args.filter((_, index) => !own.includes(index)) }
+  return { values, rest: args.filter((_, index) => !optionIndexes.includes(index)) }
 }
 
 function integerOption(name: keyof typeof OPTIONS, value: unknown, min: number): number {
@@ -53,7 +53,7 @@ const loaded = (base: BrokerSimulator): BrokerSimulator => {
   const sized =
     partitions === undefined
       ? simulator
-      : withPartitions(simulator, integerOption('partitions', partitions, OWN_PARTITIONS_MAX))
+      : withPartitions(simulator, integerOption('partitions', partitions, DRAWN_PARTITIONS_MAX))
   return transactions ? withTransactions(sized) : sized
 }
 if (powerLosses === undefined) await runSimCommand(loaded(everyFault ? everyFaultSimulator : brokerSimulator), rest)

@@ -49,7 +49,7 @@ function everyFaultOptions(seed: number): BrokerSimOptions {
 }
 
 /** Largest number of partitions that a seed draws without `--partitions`. */
-export const OWN_PARTITIONS_MAX = 6
+export const DRAWN_PARTITIONS_MAX = 6
 
 /**
  * Limits on the length of the fault phase and on the mean time between faults, in virtual ms. They apply to runs with
@@ -63,7 +63,7 @@ const FAULT_EVERY_MS_MAX = 1500
  * idle.
  */
 export function withPartitions(simulator: BrokerSimulator, partitionCount: number): BrokerSimulator {
-  return changed(simulator, `--partitions ${partitionCount}`, (options) => {
+  return withChangedOptions(simulator, `--partitions ${partitionCount}`, (options) => {
     const idlePartitionCount = partitionCount - options.topicCount * options.partitionsPerTopic
     const faultyMs = Math.min(options.faultyMs, FAULTY_MS_MAX)
     const faultEveryMs = Math.min(options.faultEveryMs, FAULT_EVERY_MS_MAX)
@@ -76,7 +76,7 @@ const COMPACTED_PARTITIONS = 2
 
 /** The same seeds with additional clients that write transactions, some of them to a compacted topic. */
 export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
-  return changed(simulator, '--transactions', (options) => {
+  return withChangedOptions(simulator, '--transactions', (options) => {
     return { ...options, transactionEveryMs: TRANSACTION_EVERY_MS, compactedPartitionCount: COMPACTED_PARTITIONS }
   })
 }
@@ -86,14 +86,14 @@ export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
  * syncs to be shared.
  */
 export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
-  return changed(simulator, '--hanging-disks', (options) => {
+  return withChangedOptions(simulator, '--hanging-disks', (options) => {
     const others = options.faults.filter((kind) => kind !== 'hanging-disk')
     const hangs = Array.from({ length: Math.ceil(others.length / 2) || 1 }, () => 'hanging-disk' as const)
     return { ...options, faults: [...others, ...hangs], partitionsPerTopic: 3 }
   })
 }
 
-function changed(
+function withChangedOptions(
   simulator: BrokerSimulator,
   flags: string,
   change: (options: BrokerSimOptions) => BrokerSimOptions,

@@ -41,15 +41,15 @@ export interface ConfState {
 }
 
 /** Shared to save memory, because a host may have thousands of groups. */
-const NONE: readonly NodeId[] = []
+const NO_NODES: readonly NodeId[] = []
 
 /** Creates a non-joint configuration, such as the one that bootstraps a new group. */
 export function confStateOf(voters: readonly NodeId[], learners: readonly NodeId[] = []): ConfState {
   return {
     voters: sortedIds(voters),
-    votersOutgoing: NONE,
-    learners: learners.length === 0 ? NONE : sortedIds(learners),
-    learnersNext: NONE,
+    votersOutgoing: NO_NODES,
+    learners: learners.length === 0 ? NO_NODES : sortedIds(learners),
+    learnersNext: NO_NODES,
     autoLeave: false,
   }
 }

@@ -19,7 +19,7 @@ export type CampaignKind = 'pre-vote' | 'vote' | 'transfer'
 
 /** Starts an election unless this node leads, cannot lead, or has a committed change of membership to apply first. */
 export function startElection<D>(raft: Raft<D>, kind: CampaignKind): void {
-  const why = refusal(raft)
+  const why = reasonNotToCampaign(raft)
   if (why !== null) {
     if (raft.tracing) raft.trace({ kind: 'election-refused', why })
     return
@@ -28,7 +28,7 @@ export function startElection<D>(raft: Raft<D>, kind: CampaignKind): void {
   campaign(raft, kind)
 }
 
-function refusal<D>(raft: Raft<D>): 'already-leader' | 'unpromotable' | 'pending-conf-change' | null {
+function reasonNotToCampaign<D>(raft: Raft<D>): 'already-leader' | 'unpromotable' | 'pending-conf-change' | null {
   if (raft.role === 'leader') return 'already-leader'
   if (!raft.promotable()) return 'unpromotable'
   return raft.log.hasUnappliedConfigEntry() ? 'pending-conf-change' : null

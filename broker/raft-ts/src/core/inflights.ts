@@ -13,13 +13,13 @@ import type { Position } from './ids.ts'
 import { invariant } from './invariant.ts'
 
 /** An empty array that windows share until their first message is added. It is never written to. */
-const NONE: number[] = []
+const EMPTY_BUFFER: number[] = []
 
 export class Inflights {
   readonly #countMax: number
   readonly #bytesMax: number
-  #ends: Position[] = NONE
-  #sizes: number[] = NONE
+  #ends: Position[] = EMPTY_BUFFER
+  #sizes: number[] = EMPTY_BUFFER
   #head = 0
   #count = 0
   #bytes = 0

@@ -12,10 +12,10 @@ import { addRead, releaseReads, startWaitingReads } from './read-index.ts'
 import {
   broadcastAppend,
   fillWindow,
-  handOver,
   maybeCommit,
   repeatProbe,
   sendAppend,
+  sendInitialSnapshot,
   sendTimeoutNow,
 } from './replication.ts'
 import { ACCEPTED, type StepResult, type TransferResult } from './results.ts'
@@ -135,7 +135,7 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
   if (raft.tracing) raft.trace({ kind: 'rejection-received', from: message.from, prev, hint, hintTerm })
   if (message.unconfigured) {
     // A peer with a nonzero match already has the configuration, so its rejection is outdated.
-    if (peer.state !== 'snapshot' && peer.match === 0) handOver(raft, peer)
+    if (peer.state !== 'snapshot' && peer.match === 0) sendInitialSnapshot(raft, peer)
     return
   }
   if (hint > prev) {

@@ -131,12 +131,12 @@ function applySteps(draft: Draft, steps: readonly ConfChangeStep[]): boolean {
   return draft.voters.size > 0
 }
 
-function known(draft: Draft, id: NodeId): boolean {
+function isDraftMember(draft: Draft, id: NodeId): boolean {
   return draft.voters.has(id) || draft.outgoing.has(id) || draft.learners.has(id)
 }
 
 function makeVoter(draft: Draft, id: NodeId): void {
-  if (!known(draft, id)) draft.fresh.add(id)
+  if (!isDraftMember(draft, id)) draft.fresh.add(id)
   draft.learners.delete(id)
   draft.learnersNext.delete(id)
   draft.voters.add(id)
@@ -144,7 +144,7 @@ function makeVoter(draft: Draft, id: NodeId): void {
 
 function makeLearner(draft: Draft, id: NodeId): void {
   if (draft.learners.has(id)) return
-  if (!known(draft, id)) draft.fresh.add(id)
+  if (!isDraftMember(draft, id)) draft.fresh.add(id)
   draft.voters.delete(id)
   // An outgoing voter becomes a learner only when the joint configuration is left.
   if (draft.outgoing.has(id)) draft.learnersNext.add(id)

@@ -189,7 +189,7 @@ export function resolveOptions<D>(options: RaftOptions<D>): ResolvedOptions<D> {
     mayForget: options.mayForget ?? ((): boolean => false),
     applied: options.applied ?? null,
     onTrace: options.onTrace ?? null,
-    settings: shared(settings),
+    settings: internSettings(settings),
   }
   checkNode(resolved)
   checkTimes(settings)
@@ -198,14 +198,14 @@ export function resolveOptions<D>(options: RaftOptions<D>): ResolvedOptions<D> {
 }
 
 /** Settings of the most recently created node. */
-let latest: Settings | null = null
+let latestSettings: Settings | null = null
 
 /** Reuses the previous settings object if it is equal, because a host may have thousands of groups. */
-function shared(settings: Settings): Settings {
-  const known = latest
+function internSettings(settings: Settings): Settings {
+  const known = latestSettings
   const names = Object.keys(settings) as (keyof Settings)[]
   if (known !== null && names.every((name) => settings[name] === known[name])) return known
-  latest = settings
+  latestSettings = settings
   return settings
 }
 

@@ -36,9 +36,9 @@ export class Progress {
   /** End of the latest probe. */
   probeEnd: Position = 0
   /** The number of heartbeat responses to wait for between resends of a probe's entries. */
-  #probePause = 1
+  #probeResendInterval = 1
   /** The heartbeat responses that remain until the next resend. */
-  #probeWait = 1
+  #responsesUntilResend = 1
   /** Position of the snapshot in flight; 0 if there is none. */
   pendingSnapshot: Position = 0
   /**
@@ -163,15 +163,15 @@ export class Progress {
    * and resending them each time would saturate it.
    */
   mayRepeatProbe(): boolean {
-    if (--this.#probeWait > 0) return false
-    this.#probePause *= 2
-    this.#probeWait = this.#probePause
+    if (--this.#responsesUntilResend > 0) return false
+    this.#probeResendInterval *= 2
+    this.#responsesUntilResend = this.#probeResendInterval
     return true
   }
 
   #resetProbeBackoff(): void {
-    this.#probePause = 1
-    this.#probeWait = 1
+    this.#probeResendInterval = 1
+    this.#responsesUntilResend = 1
   }
 
   /**

@@ -135,8 +135,8 @@ function changeConflict<D>(raft: Raft<D>, change: ConfChange): string | null {
  * as live if it is new, or has responded within two election timeouts and is not reported lost.
  */
 function losesQuorum<D>(raft: Raft<D>, next: ConfState): boolean {
-  const removes = raft.confState.voters.some((id) => !next.voters.includes(id))
-  if (!removes) return false
+  const removesVoters = raft.confState.voters.some((id) => !next.voters.includes(id))
+  if (!removesVoters) return false
   const since = raft.ticks - 2 * raft.options.electionTicks
   let live = 0
   for (const id of next.voters) {

@@ -31,7 +31,7 @@ export function maybeQuiesce<D>(raft: Raft<D>): boolean {
   // An empty group quiesces immediately: thousands of new groups would otherwise keep a host busy for the whole idle
   // period.
   const after = raft.log.lastEnd() === 0 ? 0 : quiesceAfterTicks
-  if (raft.ticks - raft.activeAt < after || !idle(raft)) return false
+  if (raft.ticks - raft.activeAt < after || !isIdle(raft)) return false
   quiesce(raft)
   return true
 }
@@ -105,7 +105,7 @@ export function tickQuiesceWait<D>(raft: Raft<D>): boolean {
   return false
 }
 
-function idle<D>(raft: Raft<D>): boolean {
+function isIdle<D>(raft: Raft<D>): boolean {
   const end = raft.log.lastEnd()
   if (raft.log.committed !== end || !raft.log.unstable.empty || raft.log.applied !== end) return false
   if (raft.pendingReads.length > 0 || raft.transferTarget !== NO_NODE || isJoint(raft.confState)) return false

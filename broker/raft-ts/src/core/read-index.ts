@@ -37,13 +37,13 @@ export function addRead<D>(raft: Raft<D>, context: ReadContext, from: NodeId): R
     completeRead(raft, { context, from, position, round: 0 })
     return { kind: 'pending' }
   }
-  const fresh = !raft.readRoundOpen
-  if (fresh) {
+  const isNewRound = !raft.readRoundOpen
+  if (isNewRound) {
     raft.readRound++
     raft.readRoundOpen = true
   }
   raft.pendingReads.push({ context, from, position, round: raft.readRound })
-  if (fresh) broadcastHeartbeat(raft)
+  if (isNewRound) broadcastHeartbeat(raft)
   return { kind: 'pending' }
 }
 

@@ -147,7 +147,7 @@ export class ReadyBuilder<D> {
     if (
       voted ||
       (commitMoved && (raft.options.persistCommit || snapshot !== null)) ||
-      this.#provesOlderChange(entries)
+      this.#mustStoreCommitWith(entries)
     ) {
       hardState = { term: raft.term, vote: raft.vote === NO_NODE ? null : raft.vote, commit: log.committed }
       this.#term = raft.term
@@ -176,7 +176,7 @@ export class ReadyBuilder<D> {
    * remember that commit. Otherwise, after a restart, it could act on a configuration that is two changes old, whose
    * majorities need not overlap with the current ones.
    */
-  #provesOlderChange(entries: readonly Entry<D>[]): boolean {
+  #mustStoreCommitWith(entries: readonly Entry<D>[]): boolean {
     const { log } = this.#raft
     if (log.configEntries.length === 0 || log.committed === this.#storedCommit) return false
     return entries.some(({ kind }) => kind === 'config')

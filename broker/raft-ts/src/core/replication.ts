@@ -119,7 +119,7 @@ function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, wi
  * Sends the configuration and the log start to a node that has no configuration. If the log starts at 0, a snapshot
  * without data is enough. Otherwise the node gets the usual catch-up snapshot.
  */
-export function handOver<D>(raft: Raft<D>, peer: Progress): boolean {
+export function sendInitialSnapshot<D>(raft: Raft<D>, peer: Progress): boolean {
   return raft.log.start() === 0 ? sendSnapshotOf(raft, peer, startOfLog(raft)) : sendSnapshot(raft, peer)
 }
 

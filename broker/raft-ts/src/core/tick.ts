@@ -11,7 +11,7 @@ import { broadcastHeartbeat } from './replication.ts'
  * Number of times that a pre-vote is resent, once per tick, after the leader is lost. If the leader hangs without
  * closing its connections, other voters may detect the loss a few ticks later, and ignore pre-votes until then.
  */
-const REPEAT_COUNT = 5
+const PRE_VOTE_REPEATS = 5
 
 /** Does no work and no allocation in a quiescent group. */
 export function tick<D>(raft: Raft<D>): void {
@@ -43,7 +43,7 @@ export function standAfterWait<D>(raft: Raft<D>): boolean {
 }
 
 function campaignOnTimeout<D>(raft: Raft<D>): void {
-  if (isLeaderLost(raft)) raft.preVoteRepeats = REPEAT_COUNT
+  if (isLeaderLost(raft)) raft.preVoteRepeats = PRE_VOTE_REPEATS
   else raft.preVoteRepeats = raft.role === 'pre-candidate' ? Math.max(0, raft.preVoteRepeats - 1) : 0
   raft.electionElapsed = 0
   startElection(raft, raft.options.preVote ? 'pre-vote' : 'vote')

@@ -54,41 +54,41 @@ function defectOf<D>(message: Message<D>): string | null {
   switch (message.type) {
     case 'append':
       return (
-        positions(message.prev, message.commit) ??
+        positionDefect(message.prev, message.commit) ??
         term(message.prevTerm) ??
-        positions(message.recovery?.round ?? 0, message.recovery?.end) ??
+        positionDefect(message.recovery?.round ?? 0, message.recovery?.end) ??
         entriesDefect(message)
       )
     case 'append-accepted':
-      return positions(message.end)
+      return positionDefect(message.end)
     case 'append-rejected':
       return (
-        positions(message.prev, message.hint) ??
-        positions(message.recovery ?? 0) ??
+        positionDefect(message.prev, message.hint) ??
+        positionDefect(message.recovery ?? 0) ??
         term(message.hintTerm) ??
-        flag(message.unconfigured)
+        flagDefect(message.unconfigured)
       )
     case 'heartbeat':
-      return positions(message.commit, message.readRound)
+      return positionDefect(message.commit, message.readRound)
     case 'heartbeat-response':
-      return positions(message.readRound)
+      return positionDefect(message.readRound)
     case 'quiesce':
-      return positions(message.end) ?? term(message.endTerm)
+      return positionDefect(message.end) ?? term(message.endTerm)
     case 'vote-request':
     case 'pre-vote-request':
       return (
-        positions(message.lastEnd, message.commit) ??
+        positionDefect(message.lastEnd, message.commit) ??
         term(message.lastTerm) ??
         term(message.commitTerm) ??
-        flag(message.transfer)
+        flagDefect(message.transfer)
       )
     case 'vote-response':
     case 'pre-vote-response':
       return (
-        positions(message.commit) ??
+        positionDefect(message.commit) ??
         term(message.commitTerm) ??
-        flag(message.granted) ??
-        flag(message.provisional ?? false)
+        flagDefect(message.granted) ??
+        flagDefect(message.provisional ?? false)
       )
     case 'snapshot':
       return snapshotDefect(message)
@@ -99,7 +99,7 @@ function defectOf<D>(message: Message<D>): string | null {
     case 'read-request':
       return context(message.context)
     case 'read-response':
-      return context(message.context) ?? positions(message.position)
+      return context(message.context) ?? positionDefect(message.position)
     case 'stale-term':
     case 'timeout-now':
       return null
@@ -108,7 +108,7 @@ function defectOf<D>(message: Message<D>): string | null {
   }
 }
 
-function positions(first: unknown, second: unknown = 0): string | null {
+function positionDefect(first: unknown, second: unknown = 0): string | null {
   if (!isPosition(first)) return `position ${String(first)}`
   return isPosition(second) ? null : `position ${String(second)}`
 }
@@ -117,7 +117,7 @@ function term(value: unknown): string | null {
   return isTerm(value) ? null : `term ${String(value)}`
 }
 
-function flag(value: unknown): string | null {
+function flagDefect(value: unknown): string | null {
   return typeof value === 'boolean' ? null : `flag ${String(value)}`
 }
 
@@ -154,7 +154,7 @@ function entriesDefect<D>(message: Extract<Message<D>, { type: 'append' }>): str
 function snapshotDefect<D>(message: Extract<Message<D>, { type: 'snapshot' }>): string | null {
   const { snapshot } = message
   if (typeof snapshot !== 'object' || snapshot === null) return 'no snapshot'
-  const defect = positions(snapshot.position, snapshot.confPosition) ?? term(snapshot.term)
+  const defect = positionDefect(snapshot.position, snapshot.confPosition) ?? term(snapshot.term)
   if (defect !== null) return defect
   if (snapshot.term > message.term) return 'snapshot has a later term than its sender'
   if (typeof snapshot.confState !== 'object' || snapshot.confState === null) return 'snapshot without configuration'

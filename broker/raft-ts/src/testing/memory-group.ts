@@ -71,7 +71,7 @@ export class MemoryGroup {
   queue: Message<string>[] = []
   readonly #options: MemoryGroupOptions
   readonly #confState: ConfState
-  readonly #cut: Set<NodeId> = new Set()
+  readonly #isolated: Set<NodeId> = new Set()
 
   constructor(options: MemoryGroupOptions) {
     this.#options = options
@@ -152,7 +152,7 @@ export class MemoryGroup {
     for (const message of this.queue) (which(message) ? due : rest).push(message)
     this.queue = rest
     for (const message of due) {
-      if (this.#cut.has(message.from) || this.#cut.has(message.to)) continue
+      if (this.#isolated.has(message.from) || this.#isolated.has(message.to)) continue
       this.members.get(message.to)?.node.step(message)
     }
   }
@@ -164,12 +164,12 @@ export class MemoryGroup {
 
   /** Cuts nodes off from all others. */
   isolate(...ids: NodeId[]): void {
-    for (const id of ids) this.#cut.add(id)
+    for (const id of ids) this.#isolated.add(id)
   }
 
   /** Ends every isolation. */
   heal(): void {
-    this.#cut.clear()
+    this.#isolated.clear()
   }
 
   /** Ticks one node, pumping after each tick. */

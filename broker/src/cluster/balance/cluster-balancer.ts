@@ -53,7 +53,7 @@ const SURVEY_PAUSE_MAX_MS = 20_000
 /** Timeout for other brokers' responses, which may cross a slow link. */
 const SURVEY_TIMEOUT_MS = 15_000
 /** Interval between surveys while balancing is blocked or a broker is down. */
-const WAITING_MS = 10_000
+const BLOCKED_SURVEY_INTERVAL_MS = 10_000
 /**
  * Maximum number of times that a partition is copied per round. Two are allowed because the first copy may only have
  * replaced a lost broker that has since returned.
@@ -75,7 +75,7 @@ export class ClusterBalancer {
   readonly #lostSinceMs = new Map<number, number>()
   #obstacle: string | null = null
   /** How often each partition was copied in the current round. */
-  #copies: { readonly requestCount: number; readonly byName: Map<string, number> } = {
+  #copyCounts: { readonly requestCount: number; readonly byName: Map<string, number> } = {
     requestCount: 0,
     byName: new Map(),
   }
@@ -125,13 +125,13 @@ export class ClusterBalancer {
     this.#nextAtMs = this.#nowMs + Math.min(SURVEY_PAUSE_MAX_MS, tookMs * SURVEY_PAUSE_FACTOR)
     this.#logObstacle(survey.obstacle)
     if (survey.obstacle !== null) {
-      this.#nextAtMs = Math.max(this.#nextAtMs, this.#nowMs + WAITING_MS)
+      this.#nextAtMs = Math.max(this.#nextAtMs, this.#nowMs + BLOCKED_SURVEY_INTERVAL_MS)
       return
     }
     const steps = nextSteps(this.#pinOverCopyLimit(survey, abandonedBrokerId), this.#limits.movesMax)
     if (steps.length > 0) {
       const startedCount = await controller.balancePartitions(steps)
-      for (const step of steps) if (isCopy(step)) this.#count(step)
+      for (const step of steps) if (isCopy(step)) this.#countCopy(step)
       this.#context.logger.info(
         { startedCount, steps: steps.map(formatStep) },
         'moving partitions to balance the cluster',
@@ -142,8 +142,8 @@ export class ClusterBalancer {
   /** Pins the partitions that have reached the copy limit to their current brokers. */
   #pinOverCopyLimit(survey: BalanceSurvey, abandonedBrokerId: number | null): BalanceSurvey {
     const { requestCount } = this.#context.image().balance
-    if (this.#copies.requestCount !== requestCount) this.#copies = { requestCount, byName: new Map() }
-    const { byName } = this.#copies
+    if (this.#copyCounts.requestCount !== requestCount) this.#copyCounts = { requestCount, byName: new Map() }
+    const { byName } = this.#copyCounts
     if (abandonedBrokerId !== null || byName.size === 0) return survey
     const partitions = survey.partitions.map((each) =>
       (byName.get(nameOf(each)) ?? 0) < COPIES_MAX ? each : { ...each, isFixed: true },
@@ -151,8 +151,8 @@ export class ClusterBalancer {
     return { ...survey, partitions }
   }
 
-  #count(step: BalanceStep): void {
-    const { byName } = this.#copies
+  #countCopy(step: BalanceStep): void {
+    const { byName } = this.#copyCounts
     byName.set(nameOf(step), (byName.get(nameOf(step)) ?? 0) + 1)
   }
 
@@ -175,7 +175,7 @@ export class ClusterBalancer {
     const { image, logger } = this.#context
     const missing = [...image().brokers.keys()].filter((id) => !this.#options.isUp(id))
     if (missing.length > 0) {
-      this.#nextAtMs = this.#nowMs + WAITING_MS
+      this.#nextAtMs = this.#nowMs + BLOCKED_SURVEY_INTERVAL_MS
       return
     }
     await this.#options.controller.completeBalancing(requestCount)

@@ -18,7 +18,7 @@ import { copyCost, GoalLoads, type Loads, leaderLoads, replicaLoads } from './ba
 import type { BalancedBroker, BalancedPartition, BrokerLoad } from './balance-types.ts'
 
 /** Fraction of the disk that must stay free on the broker that receives a replica. */
-const FREE_SHARE_MIN = 0.15
+const FREE_DISK_FRACTION_MIN = 0.15
 /**
  * Each comparison of two brokers selects the best 1/SELECTION_DIVISOR of the source's partitions. A full plan for
  * thousands of partitions then costs little more than its first steps. If the source has at most this many partitions,
@@ -57,7 +57,7 @@ export class BalancePlanner {
   readonly #racks: ReadonlyMap<number, string>
   readonly #freeBytes: number[]
   /** The partitions on each broker, by position, including fixed ones. */
-  readonly #held: readonly Set<PlannedPartition>[]
+  readonly #partitionsByBroker: readonly Set<PlannedPartition>[]
   readonly #partitions: readonly PlannedPartition[]
   readonly #replicas: GoalLoads
   readonly #leaders: GoalLoads
@@ -67,7 +67,7 @@ export class BalancePlanner {
   /** Partitions whose replicas could share fewer racks. */
   readonly #rackSharing: Set<PlannedPartition>
   /** The best candidates from the last comparison of two brokers, the best one last. */
-  #chosen: { readonly from: number; readonly to: number; readonly partitions: PlannedPartition[] } = {
+  #shortlist: { readonly from: number; readonly to: number; readonly partitions: PlannedPartition[] } = {
     from: 0,
     to: 0,
     partitions: [],
@@ -78,7 +78,7 @@ export class BalancePlanner {
     this.#brokers = brokers.filter(({ takesReplicas }) => takesReplicas).sort((a, b) => a.brokerId - b.brokerId)
     this.#positions = new Map(this.#brokers.map(({ brokerId }, i) => [brokerId, i]))
     this.#freeBytes = this.#brokers.map(({ disk }) => disk?.freeBytes ?? Number.POSITIVE_INFINITY)
-    this.#held = this.#brokers.map(() => new Set())
+    this.#partitionsByBroker = this.#brokers.map(() => new Set())
     const meanBytes = bytesOf(partitions) / Math.max(1, this.#brokers.length)
     const topicCounts = new Map<string, number[]>()
     for (const { topic } of partitions)
@@ -101,7 +101,7 @@ export class BalancePlanner {
       for (const [replicaIndex, brokerId] of planned.brokerIds.entries()) {
         const position = this.#positions.get(brokerId)
         if (position === undefined) continue
-        this.#held[position]!.add(planned)
+        this.#partitionsByBroker[position]!.add(planned)
         planned.topicCounts[position]!++
         addTo(held[position]!, planned.loads)
         if (replicaIndex === 0) addTo(led[position]!, planned.leaderLoads)
@@ -141,10 +141,13 @@ export class BalancePlanner {
   #nextReplacement(): BalanceStep | null {
     for (const planned of this.#orphans) {
       const lost = this.#lostReplica(planned)
-      const inRack = (to: number): number => this.#inRackOf(planned, this.#brokers[to]!.brokerId, lost ?? -1)
+      const inRack = (to: number): number =>
+        this.#replicaCountInRackOf(planned, this.#brokers[to]!.brokerId, lost ?? -1)
       const [to] = this.#byPressure(this.#replicas)
         .reverse()
-        .filter((position) => !this.#held[position]!.has(planned) && this.#hasFreeSpace(planned, position))
+        .filter(
+          (position) => !this.#partitionsByBroker[position]!.has(planned) && this.#hasFreeSpace(planned, position),
+        )
         .sort((a, b) => inRack(a) - inRack(b))
       if (lost === null || to === undefined) continue
       return this.#replace(planned, lost, to)
@@ -156,7 +159,7 @@ export class BalancePlanner {
     const { partition, brokerIds } = planned
     const replicaIndex = brokerIds.indexOf(lost)
     planned.brokerIds = brokerIds.with(replicaIndex, this.#brokers[to]!.brokerId)
-    this.#held[to]!.add(planned)
+    this.#partitionsByBroker[to]!.add(planned)
     planned.topicCounts[to]!++
     this.#freeBytes[to]! -= partition.logBytes
     this.#replicas.add(planned.loads, to)
@@ -183,11 +186,11 @@ export class BalancePlanner {
     let bestScore = 0
     for (const brokerId of planned.brokerIds) {
       const from = this.#positions.get(brokerId)
-      const neighbours = this.#inRackOf(planned, brokerId, brokerId)
+      const neighbours = this.#replicaCountInRackOf(planned, brokerId, brokerId)
       if (from === undefined || neighbours === 0) continue
       for (const [to, other] of this.#brokers.entries()) {
         if (planned.brokerIds.includes(other.brokerId) || (needsFreeSpace && !this.#hasFreeSpace(planned, to))) continue
-        const fewer = neighbours - this.#inRackOf(planned, other.brokerId, brokerId)
+        const fewer = neighbours - this.#replicaCountInRackOf(planned, other.brokerId, brokerId)
         if (fewer <= 0) continue
         const score = fewer * 1e6 + this.#replicas.pressure(from) - this.#replicas.pressure(to)
         if (best !== null && score <= bestScore) continue
@@ -200,22 +203,22 @@ export class BalancePlanner {
 
   /** Finds a move that is worth its cost, trying the most loaded sources and least loaded targets first. */
   #nextReplicaStep(): Candidate | null {
-    const chosen = this.#nextChosen()
+    const chosen = this.#nextFromShortlist()
     if (chosen !== null) return chosen
     const order = this.#byPressure(this.#replicas)
     for (const from of order) {
       for (const to of order.toReversed()) {
         if (from === to || !this.#replicas.isWorthAStep(from, to)) continue
-        this.#chosen = { from, to, partitions: this.#bestBetween(from, to) }
-        const first = this.#nextChosen()
+        this.#shortlist = { from, to, partitions: this.#bestBetween(from, to) }
+        const first = this.#nextFromShortlist()
         if (first !== null) return first
       }
     }
     return null
   }
 
-  #nextChosen(): Candidate | null {
-    const { from, to, partitions } = this.#chosen
+  #nextFromShortlist(): Candidate | null {
+    const { from, to, partitions } = this.#shortlist
     while (partitions.length > 0 && this.#replicas.isWorthAStep(from, to)) {
       const planned = partitions.pop()!
       if (this.#gain(planned, from, to) > GAIN_MIN) return { planned, from, to }
@@ -226,11 +229,11 @@ export class BalancePlanner {
 
   #bestBetween(from: number, to: number): PlannedPartition[] {
     const found: (readonly [score: number, placed: PlannedPartition])[] = []
-    for (const planned of this.#held[from]!) {
+    for (const planned of this.#partitionsByBroker[from]!) {
       const gain = this.#gain(planned, from, to)
       if (gain > GAIN_MIN) found.push([gain + this.#preference(planned, from, to), planned])
     }
-    const count = Math.ceil(this.#held[from]!.size / SELECTION_DIVISOR)
+    const count = Math.ceil(this.#partitionsByBroker[from]!.size / SELECTION_DIVISOR)
     return found
       .sort(([left], [right]) => right - left)
       .slice(0, count)
@@ -249,11 +252,19 @@ export class BalancePlanner {
 
   /** Returns the gain of moving a replica minus its cost; 0 if it cannot move. */
   #gain(planned: PlannedPartition, from: number, to: number): number {
-    if (planned.partition.isFixed || !this.#held[from]!.has(planned) || this.#held[to]!.has(planned)) return 0
+    if (
+      planned.partition.isFixed ||
+      !this.#partitionsByBroker[from]!.has(planned) ||
+      this.#partitionsByBroker[to]!.has(planned)
+    )
+      return 0
     const gain = this.#replicas.gain(planned.loads, from, to) - planned.copyCost
     if (gain <= GAIN_MIN || !this.#hasFreeSpace(planned, to)) return 0
     const [sourceId, targetId] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
-    return this.#inRackOf(planned, targetId, sourceId) > this.#inRackOf(planned, sourceId, sourceId) ? 0 : gain
+    return this.#replicaCountInRackOf(planned, targetId, sourceId) >
+      this.#replicaCountInRackOf(planned, sourceId, sourceId)
+      ? 0
+      : gain
   }
 
   #nextLeaderStep(): BalanceStep | null {
@@ -264,8 +275,13 @@ export class BalancePlanner {
         if (from === to || !this.#leaders.isWorthAStep(from, to)) continue
         let best: PlannedPartition | null = null
         let bestGain = GAIN_MIN
-        for (const planned of this.#held[from]!) {
-          if (planned.partition.isFixed || planned.brokerIds[0] !== sourceId || !this.#held[to]!.has(planned)) continue
+        for (const planned of this.#partitionsByBroker[from]!) {
+          if (
+            planned.partition.isFixed ||
+            planned.brokerIds[0] !== sourceId ||
+            !this.#partitionsByBroker[to]!.has(planned)
+          )
+            continue
           const gain = this.#leaders.gain(planned.leaderLoads, from, to)
           if (gain <= bestGain) continue
           best = planned
@@ -282,8 +298,8 @@ export class BalancePlanner {
     const [sourceId, targetId] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
     const replicaIndex = brokerIds.indexOf(sourceId)
     planned.brokerIds = brokerIds.with(replicaIndex, targetId)
-    this.#held[from]!.delete(planned)
-    this.#held[to]!.add(planned)
+    this.#partitionsByBroker[from]!.delete(planned)
+    this.#partitionsByBroker[to]!.add(planned)
     planned.topicCounts[from]!--
     planned.topicCounts[to]!++
     this.#freeBytes[from]! += partition.logBytes
@@ -310,7 +326,7 @@ export class BalancePlanner {
 
   #hasFreeSpace({ partition }: PlannedPartition, to: number): boolean {
     const { disk } = this.#brokers[to]!
-    return disk === null || this.#freeBytes[to]! - partition.logBytes >= disk.totalBytes * FREE_SHARE_MIN
+    return disk === null || this.#freeBytes[to]! - partition.logBytes >= disk.totalBytes * FREE_DISK_FRACTION_MIN
   }
 
   #sharesRack({ brokerIds }: PlannedPartition): boolean {
@@ -320,7 +336,7 @@ export class BalancePlanner {
   }
 
   /** Counts the partition's replicas in a broker's rack, excluding the one on `except`. */
-  #inRackOf({ brokerIds }: PlannedPartition, brokerId: number, except: number): number {
+  #replicaCountInRackOf({ brokerIds }: PlannedPartition, brokerId: number, except: number): number {
     const rack = this.#racks.get(brokerId)
     return brokerIds.filter((id) => id !== except && this.#racks.get(id) === rack).length
   }

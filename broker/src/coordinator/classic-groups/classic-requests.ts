@@ -24,7 +24,7 @@ import { join } from './joins.ts'
 import { checkMixed, heartbeatMixed, joinMixed, leaveMixed, syncMixed } from './mixed-members.ts'
 import { type ClassicChange, rebalanceWithout, removeClassicMember } from './rebalance.ts'
 
-const NOTHING = { records: [], response: null, wakes: [], events: [] } as const
+const EMPTY_OUTCOME = { records: [], response: null, wakes: [], events: [] } as const
 
 type LeaveResults = readonly (StratalogError | null)[]
 
@@ -49,7 +49,7 @@ export class ClassicRequests {
   }
 
   sync(request: ClassicSync, requestId: number, nowMs: number): Result<null> {
-    const mixed = this.#mixed(request.groupId, nowMs)
+    const mixed = this.#pendingIfServerAssigned(request.groupId, nowMs)
     if (mixed !== null) return this.#table.finish(mixed, syncMixed(mixed, request, requestId))
     const change = this.#changeOf(request.groupId, request.memberId, nowMs)
     if (change instanceof StratalogError) return change
@@ -57,21 +57,21 @@ export class ClassicRequests {
   }
 
   heartbeat(groupId: string, identity: ClassicIdentity, nowMs: number): Result<null> {
-    const mixed = this.#mixed(groupId, nowMs)
+    const mixed = this.#pendingIfServerAssigned(groupId, nowMs)
     if (mixed !== null) return this.#heartbeatMixed(mixed, identity)
     const change = this.#changeOf(groupId, identity.memberId, nowMs)
     if (change instanceof StratalogError) return change
-    return heartbeat(change, identity) ?? NOTHING
+    return heartbeat(change, identity) ?? EMPTY_OUTCOME
   }
 
   /** Handles LeaveGroup. Returns one result per member, in request order. */
   leave(groupId: string, leaves: readonly ClassicLeave[], nowMs: number): Result<LeaveResults> {
-    const mixed = this.#mixed(groupId, nowMs)
+    const mixed = this.#pendingIfServerAssigned(groupId, nowMs)
     if (mixed !== null) return this.#table.finish(mixed, leaveMixed(mixed, leaves))
     const change = this.#changeOf(groupId, '', nowMs)
     if (change instanceof StratalogError) {
       if (change.code !== 'UNKNOWN_MEMBER_ID') return change
-      return { ...NOTHING, response: leaves.map(({ memberId }) => unknownClassicMember(groupId, memberId)) }
+      return { ...EMPTY_OUTCOME, response: leaves.map(({ memberId }) => unknownClassicMember(groupId, memberId)) }
     }
     return this.#table.finish(change.pending, leaveAll(change, leaves))
   }
@@ -136,7 +136,7 @@ export class ClassicRequests {
     const group = this.#table.findOrCreate(groupId, true)
     if (group instanceof StratalogError) return group
     const error = caller !== null && group.usesServerAssignment ? checkMemberEpoch(group, caller) : null
-    return error ?? { ...NOTHING, response: fetchKafkaOffsets(group, partitions, isStable) }
+    return error ?? { ...EMPTY_OUTCOME, response: fetchKafkaOffsets(group, partitions, isStable) }
   }
 
   /** Errors: GROUP_ID_NOT_FOUND, also for a non-empty group that uses server-side assignment. */
@@ -154,11 +154,11 @@ export class ClassicRequests {
     const member = pending.group.members.get(identity.memberId)
     // The member now has a deadline for rejoining.
     if (member !== undefined) this.#table.deadlines.schedule(member)
-    return error ?? NOTHING
+    return error ?? EMPTY_OUTCOME
   }
 
   /** Returns a record collector if the group has members and uses server-side assignment, else null. */
-  #mixed(groupId: string, nowMs: number): PendingRecords | null {
+  #pendingIfServerAssigned(groupId: string, nowMs: number): PendingRecords | null {
     const group = this.#table.groups.get(groupId)
     return group === undefined || group.members.size === 0 ? null : this.#table.pendingOf(group, nowMs)
   }

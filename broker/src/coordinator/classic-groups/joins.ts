@@ -28,7 +28,7 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
   if (known instanceof StratalogError) return known
   if (classic.state === 'preparing' || mustRebalance(change, known, request)) {
     update(known, request)
-    park(change, known, requestId)
+    deferJoinResponse(change, known, requestId)
     rebalance(change, `member ${memberId} rejoined`)
     return null
   }
@@ -59,7 +59,7 @@ function addMember(change: ClassicChange, request: ClassicJoin, requestId: numbe
   if (classic.members.size === 0) classic.protocolType = request.protocolType
   classic.add(member)
   classic.hasNewMember = true
-  park(change, member, requestId)
+  deferJoinResponse(change, member, requestId)
   pending.events.push(`member ${memberId} of group ${request.groupId} joined`)
   rebalance(change, `member ${memberId} joined`)
 }
@@ -71,10 +71,10 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   const { classic, pending } = change
   const { groupId, newMemberId, canSkipAssignment } = request
   const formerLeaderId = classic.leaderId
-  for (const parked of [classic.joining.get(former), classic.syncing.get(former)]) {
-    if (parked !== undefined)
+  for (const waitingRequestId of [classic.joining.get(former), classic.syncing.get(former)]) {
+    if (waitingRequestId !== undefined)
       pending.classicResponses.push({
-        requestId: parked,
+        requestId: waitingRequestId,
         response: fencedInstance(groupId, former.memberId, request.instanceId),
       })
   }
@@ -85,7 +85,7 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   if (formerLeaderId === former.memberId) classic.leaderId = newMemberId
   pending.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${former.memberId}`)
   if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
-    park(change, member, requestId)
+    deferJoinResponse(change, member, requestId)
     // In `completing` the leader may assign partitions to the old member id, which no longer exists.
     if (classic.state === 'preparing') rebalance(change, '')
     else beginRebalance(change, `static member ${newMemberId} joined`)
@@ -105,7 +105,7 @@ function mustRebalance({ classic }: ClassicChange, { memberId, value }: ClassicM
   return classic.state === 'stable' && classic.leaderId === memberId
 }
 
-function park({ classic, pending }: ClassicChange, member: ClassicMember, requestId: number): void {
+function deferJoinResponse({ classic, pending }: ClassicChange, member: ClassicMember, requestId: number): void {
   const former = classic.joining.get(member)
   // The client no longer waits for its earlier JoinGroup.
   if (former !== undefined) {

@@ -14,7 +14,7 @@ import { type Assignment, filterAssignment, intersection, union } from '../consu
 import type { Group } from '../consumer-groups/group.ts'
 import { checkSubscription } from '../consumer-groups/group-limits.ts'
 import type { Member } from '../consumer-groups/member.ts'
-import { admit, changeValue, checkSize, removeMember } from '../consumer-groups/membership.ts'
+import { admit, checkGroupCapacity, removeMember, updateMemberMetadata } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { hasChangeFor, reconcile } from '../consumer-groups/reconciliation.ts'
 import { assignPartitions } from '../consumer-groups/targets.ts'
@@ -44,7 +44,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
   const error =
     checkSubscription(checked, context.config, true) ??
     checkIdentity(pending, request, known, former) ??
-    checkLost(request, known, subscription)
+    checkExpiredMember(request, known, subscription)
   if (error !== null) return error
   const memberId = request.memberId === '' ? request.newMemberId : request.memberId
   if (request.memberId === '' && instanceId === null && request.requiresMemberId) {
@@ -58,7 +58,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
   const value = memberValueOf(request, subscription)
   if (known === undefined) admit(pending, memberId, value, former ?? null)
   else {
-    changeValue(pending, known, value)
+    updateMemberMetadata(pending, known, value)
     release(pending, known, ownedBy(pending, known, subscription.owned))
     known.revokingSinceMs = null
     reconcile(pending, known, -1, null)
@@ -152,13 +152,13 @@ function checkIdentity(
     return fencedInstance(groupId, memberId, instanceId)
   }
   if (known !== undefined && known.value.classic === undefined) return unknownClassicMember(groupId, memberId)
-  return known === undefined && former === undefined ? checkSize(pending) : null
+  return known === undefined && former === undefined ? checkGroupCapacity(pending) : null
 }
 
 /**
  * Rejects an expired member that still reports owned partitions. It must release them first, as others now own them.
  */
-function checkLost(
+function checkExpiredMember(
   { groupId, memberId }: ClassicJoin,
   known: Member | undefined,
   { owned }: ConsumerSubscription,

@@ -47,8 +47,8 @@ export function changeControls(
   if (!context.features.allows('queue-controls')) return featureNotEnabledError('queue-controls')
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  const refusal = checkControls(change) ?? checkNotConsumerGroup(group)
-  if (refusal !== null) return refusal
+  const error = checkControls(change) ?? checkNotConsumerGroup(group)
+  if (error !== null) return error
   const former = queues.controls(topicId)
   const controls = { ...former, ...change }
   if (!queues.hasTopic(topicId) && (hasControls(controls) || change.bindings !== undefined)) {

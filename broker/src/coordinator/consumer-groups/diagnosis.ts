@@ -55,18 +55,18 @@ function describeIssue(issue: PartitionIssue, topicName: TopicNames): string {
 function describeMember(member: MemberDescription, topicName: TopicNames, silentMs: number): string[] {
   const name = nameOf(member)
   const sentences = member.stalls.map(({ topicId, partition, offset, forMs }) => {
-    return `${name} has been at offset ${offset} of ${topicName(topicId)}-${partition} for ${duration(forMs)}.`
+    return `${name} has been at offset ${offset} of ${topicName(topicId)}-${partition} for ${formatDuration(forMs)}.`
   })
   if (member.away) {
     const leftMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
     const kept = partitionCount(member.target)
-    return [`${name} has left temporarily; ${partitions(kept)} reserved for it for another ${duration(leftMs)}.`]
+    return [`${name} has left temporarily; ${partitions(kept)} reserved for it for another ${formatDuration(leftMs)}.`]
   }
   if (member.silentMs > silentMs) {
     const leftMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
     const held = partitionCount(member.assigned) + partitionCount(member.revoking)
     sentences.push(
-      `${name} has sent no heartbeat for ${duration(member.silentMs)} and holds ${held} partitions; it is removed in ${duration(leftMs)}.`,
+      `${name} has sent no heartbeat for ${formatDuration(member.silentMs)} and holds ${held} partitions; it is removed in ${formatDuration(leftMs)}.`,
     )
   }
   return sentences
@@ -79,9 +79,9 @@ function describeRevocations(group: GroupDescription, topicName: TopicNames): st
     .map((member) => {
       const leftMs = Math.max(0, member.subscription.rebalanceTimeoutMs - (member.revokingForMs ?? 0))
       const others = group.members.filter((other) => other !== member && waitsFor(other, member.revoking)).map(nameOf)
-      const waiting = others.length === 0 ? '' : `; ${list(others)} wait${others.length === 1 ? 's' : ''} for it`
-      const since = duration(member.revokingForMs ?? 0)
-      return `Rebalancing: ${nameOf(member)} has been releasing ${named(member.revoking, topicName)} for ${since}${waiting}. It is removed in ${duration(leftMs)} unless it is done by then.`
+      const waiting = others.length === 0 ? '' : `; ${formatList(others)} wait${others.length === 1 ? 's' : ''} for it`
+      const since = formatDuration(member.revokingForMs ?? 0)
+      return `Rebalancing: ${nameOf(member)} has been releasing ${formatPartitions(member.revoking, topicName)} for ${since}${waiting}. It is removed in ${formatDuration(leftMs)} unless it is done by then.`
     })
 }
 
@@ -111,14 +111,14 @@ function nameOf({ memberId, instanceId, clientId }: MemberDescription): string {
 }
 
 /** Formats the first few partitions by name, followed by the number of remaining ones. */
-function named(set: Assignment, topicName: TopicNames): string {
+function formatPartitions(set: Assignment, topicName: TopicNames): string {
   const all = [...set].flatMap(([topicId, partitions]) => partitions.map((each) => `${topicName(topicId)}-${each}`))
-  return list(all)
+  return formatList(all)
 }
 
 const NAMED_COUNT_MAX = 3
 
-function list(names: readonly string[]): string {
+function formatList(names: readonly string[]): string {
   if (names.length <= NAMED_COUNT_MAX) return names.join(', ')
   return `${names.slice(0, NAMED_COUNT_MAX).join(', ')} and ${names.length - NAMED_COUNT_MAX} more`
 }
@@ -127,7 +127,7 @@ function partitions(count: number): string {
   return count === 1 ? '1 partition is' : `${count} partitions are`
 }
 
-function duration(ms: number): string {
+function formatDuration(ms: number): string {
   if (ms < 1000) return `${Math.round(ms)} ms`
   const seconds = ms / 1000
   return seconds < 60

@@ -202,9 +202,9 @@ function importState(pending: PendingRecords, state: ImportedState): StratalogEr
 function importOffset(pending: PendingRecords, { kind: _, ...commit }: OffsetState): StratalogError | null {
   const { group } = pending
   if (group.offsets.get(commit.topicId, commit.partition) !== undefined) return null
-  const refusal =
+  const error =
     checkNotQueueGroup(group) ?? checkEmpty(group) ?? checkOffsetCount(group.groupId, group.offsets.size + 1)
-  return refusal ?? setKafkaOffsets(pending, [commit], false)[0]!.error
+  return error ?? setKafkaOffsets(pending, [commit], false)[0]!.error
 }
 
 function importControls(pending: PendingRecords, { topicId, controls }: ControlsState): StratalogError | null {
@@ -222,11 +222,13 @@ function importProtocol(pending: PendingRecords, { isClassic, protocolType }: Pr
 }
 
 function importSettings(pending: PendingRecords, { settings }: SettingsState): StratalogError | null {
-  const gated = pending.context.features.allows('kafka-settings') ? null : firstLevel3Setting(settings)
-  if (gated !== null) return valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
-  const { groupId, settings: own } = pending.group
-  if (Object.keys(settings).every((name) => own !== null && Object.hasOwn(own, name))) return null
-  pending.put({ type: 'group-settings', groupId, value: { settings: { ...settings, ...own } } })
+  const unsupportedSetting = pending.context.features.allows('kafka-settings') ? null : firstLevel3Setting(settings)
+  if (unsupportedSetting !== null)
+    return valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${unsupportedSetting}`)
+  const { groupId, settings: currentSettings } = pending.group
+  if (Object.keys(settings).every((name) => currentSettings !== null && Object.hasOwn(currentSettings, name)))
+    return null
+  pending.put({ type: 'group-settings', groupId, value: { settings: { ...settings, ...currentSettings } } })
   return null
 }
 
@@ -236,8 +238,8 @@ function importQueue(pending: PendingRecords, state: QueueState): StratalogError
   const { topicId, partition, endOffset, openJobs } = state
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  const refusal = checkPartition(topic, partition) ?? checkNotConsumerGroup(group)
-  if (refusal !== null) return refusal
+  const error = checkPartition(topic, partition) ?? checkNotConsumerGroup(group)
+  if (error !== null) return error
   const existing = group.queues.get(topicId, partition)
   if ((existing?.endOffset ?? -1) >= endOffset) return null
   const recordKey = { groupId: group.groupId, topicId, partition }

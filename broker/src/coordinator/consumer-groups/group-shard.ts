@@ -182,7 +182,7 @@ export class GroupShard {
 
   /** A lower bound on the next deadline; null if there is none. */
   nextDeadlineMs(): number | null {
-    if (this.#config.offsetsRetentionMs !== this.#retentionMs) this.#useRetention(this.#config.offsetsRetentionMs)
+    if (this.#config.offsetsRetentionMs !== this.#retentionMs) this.#applyRetention(this.#config.offsetsRetentionMs)
     return this.#table.deadlines.nextMs
   }
 
@@ -300,7 +300,7 @@ export class GroupShard {
   }
 
   /** Applies a changed offset retention setting. */
-  #useRetention(retentionMs: number): void {
+  #applyRetention(retentionMs: number): void {
     this.#retentionMs = retentionMs
     for (const group of this.#table.groups.values()) {
       group.expiryDeadlineMs = nextExpiryMs(group, retentionMs)

@@ -13,7 +13,7 @@ import { hasChangeFor } from './reconciliation.ts'
 export class GroupTable {
   readonly deadlines: DeadlineQueue<Member | Group> = new DeadlineQueue()
   readonly #groups = new Map<string, Group>()
-  readonly #staging = new Set<Group>()
+  readonly #groupsWithStagedOffsets = new Set<Group>()
   /** Null while another broker leads the partition. */
   #context: GroupContext | null = null
   #stateBytes = 0
@@ -42,7 +42,7 @@ export class GroupTable {
 
   /** Groups for which transactions have staged offsets. */
   get staging(): ReadonlySet<Group> {
-    return this.#staging
+    return this.#groupsWithStagedOffsets
   }
 
   /** Applies a committed record while another broker leads the partition. */
@@ -50,7 +50,7 @@ export class GroupTable {
     const group = this.#groups.get(record.groupId) ?? new Group(record.groupId)
     const before = group.stateBytes
     group.apply(record)
-    this.#keep(group, before)
+    this.#updateIndexes(group, before)
   }
 
   /** Errors: INVALID_GROUP_ID, GROUP_ID_NOT_FOUND. */
@@ -100,7 +100,7 @@ export class GroupTable {
     if (records.length === 0 && classicResponses.length === 0 && group.classic === null && isUnchanged) {
       return { records: [], response, wakes: [], events: [] }
     }
-    return { ...this.#conclude(pending, callerId), response }
+    return { ...this.#completeChange(pending, callerId), response }
   }
 
   /** Applies `change` to each group. @returns the resulting changes. */
@@ -110,7 +110,7 @@ export class GroupTable {
     for (const group of [...groups]) {
       const pending = new PendingRecords(group, context, nowMs)
       change(pending)
-      const concluded = this.#conclude(pending, null)
+      const concluded = this.#completeChange(pending, null)
       if (pending.records.length > 0 || pending.events.length > 0 || pending.classicResponses.length > 0)
         changes.push(concluded)
     }
@@ -125,17 +125,20 @@ export class GroupTable {
       group.checkInvariants()
       bytes += group.stateBytes
       if (group.staged === null) continue
-      invariant(this.#staging.has(group), () => `the staged offsets of group ${group.groupId} are not listed`)
+      invariant(
+        this.#groupsWithStagedOffsets.has(group),
+        () => `the staged offsets of group ${group.groupId} are not listed`,
+      )
       stagingCount++
     }
-    invariant(stagingCount === this.#staging.size, 'groups without staged offsets are listed')
+    invariant(stagingCount === this.#groupsWithStagedOffsets.size, 'groups without staged offsets are listed')
     invariant(bytes === this.#stateBytes, () => `state is ${bytes} bytes, ${this.#stateBytes} are counted`)
   }
 
   /** Keeps or drops the group, schedules its deadline, and lists the members whose next heartbeat has a change. */
-  #conclude(pending: PendingRecords, callerId: string | null): GroupChange {
+  #completeChange(pending: PendingRecords, callerId: string | null): GroupChange {
     const { group, context, nowMs, records, events, classicResponses, stateBytes } = pending
-    this.#keep(group, stateBytes)
+    this.#updateIndexes(group, stateBytes)
     if (group.memberCount === 0 && !group.isGone && group.expiryDeadlineMs === Number.POSITIVE_INFINITY) {
       group.expiryDeadlineMs = nowMs + context.config.offsetsRetentionMs
     }
@@ -155,10 +158,10 @@ export class GroupTable {
     return { groupId: group.groupId, records, wakes, events, classicResponses: classicResponses }
   }
 
-  #keep(group: Group, bytesBefore: number): void {
+  #updateIndexes(group: Group, bytesBefore: number): void {
     this.#stateBytes += group.stateBytes - bytesBefore
-    if (group.staged === null) this.#staging.delete(group)
-    else this.#staging.add(group)
+    if (group.staged === null) this.#groupsWithStagedOffsets.delete(group)
+    else this.#groupsWithStagedOffsets.add(group)
     if (group.isGone) {
       this.#groups.delete(group.groupId)
       this.deadlines.remove(group)

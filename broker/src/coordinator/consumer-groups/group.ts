@@ -262,7 +262,7 @@ export class Group {
     this.#stateBytes += bytesOf.target(this.groupId, memberId, target)
     this.#stateBytes -= bytesOf.target(this.groupId, memberId, member.target)
     member.target = target
-    this.#settle(member)
+    this.#updateUnsettled(member)
     this.#hasChanged = true
   }
 
@@ -277,7 +277,7 @@ export class Group {
     if (this.owners !== null) this.#addOwner(this.owners, member)
     if (releases(former, value)) this.#hasChanged = true
     this.#epoch = Math.max(this.#epoch, value.memberEpoch)
-    this.#settle(member)
+    this.#updateUnsettled(member)
   }
 
   #putOffset(topicId: string, partition: number, value: OffsetValue | null): void {
@@ -311,7 +311,7 @@ export class Group {
     if (instanceId !== null && this.instances.get(instanceId) === memberId) this.instances.delete(instanceId)
   }
 
-  #settle(member: Member): void {
+  #updateUnsettled(member: Member): void {
     if (member.isSettled()) this.unsettled.delete(member)
     else this.unsettled.add(member)
   }

@@ -28,13 +28,13 @@ import { assignPartitions } from './targets.ts'
 /** The number of missed heartbeats after which a static member can be replaced without having left. */
 const MISSED_HEARTBEATS_MAX = 3
 /** The factor by which heartbeats speed up during a rebalance. */
-const UNSETTLED_SPEED_UP = 10
+const REBALANCE_HEARTBEAT_FACTOR = 10
 
 /**
  * The maximum fraction of the session timeout for which a heartbeat response may be delayed. The rest of the timeout is
  * left for delivering the response and the next heartbeat.
  */
-const HOLD_SHARE = 0.5
+const MAX_DELAY_FRACTION = 0.5
 /** The minimum number of heartbeats per session timeout, because some may be lost or late. */
 const HEARTBEATS_PER_SESSION = 3
 
@@ -146,10 +146,11 @@ export function unknownMember(groupId: string, memberId: string): StratalogError
 function join(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResponse | StratalogError {
   const { group } = pending
   const { memberId } = request
-  const value = checkedValue(pending, request)
+  const value = validatedMemberMetadata(pending, request)
   if (value instanceof StratalogError) return value
   const former = staticMember(group, value.instanceId)
-  const error = checkConvertible(pending) ?? (former === null ? checkSize(pending) : checkReleased(pending, former))
+  const error =
+    checkConvertible(pending) ?? (former === null ? checkGroupCapacity(pending) : checkReplaceable(pending, former))
   if (error !== null) return error
   convertToServerAssignment(pending)
   admit(pending, memberId, value, former ?? staticMember(group, value.instanceId))
@@ -186,7 +187,7 @@ function readmitMember(
   member: Member,
   request: HeartbeatRequest,
 ): HeartbeatResponse | StratalogError {
-  const value = checkedValue(pending, request)
+  const value = validatedMemberMetadata(pending, request)
   if (value instanceof StratalogError) return value
   const { groupId, memberId } = request
   const previous = member.value
@@ -213,7 +214,7 @@ function handleCurrentMember(
     const error = resubscribe(pending, member, { ...request, subscription })
     if (error !== null) return error
   }
-  if (request.isKafka) followSessionTimeout(pending, member)
+  if (request.isKafka) applyConfiguredSessionTimeout(pending, member)
   member.recordHeartbeat(arrivedMs)
   member.stalls = request.stalls
   if (pending.group.unsettled.has(member)) reconcile(pending, member, request.memberEpoch, request.owned)
@@ -224,7 +225,7 @@ function handleCurrentMember(
  * Updates the member's session timeout if the setting has changed. Unlike a subscription change, this needs no new
  * epoch, because the value does not come from a heartbeat and so a late heartbeat cannot revert it.
  */
-function followSessionTimeout(pending: PendingRecords, { groupId, memberId, value }: Member): void {
+function applyConfiguredSessionTimeout(pending: PendingRecords, { groupId, memberId, value }: Member): void {
   const sessionTimeoutMs = sessionTimeoutOf(pending)
   if (value.sessionTimeoutMs === sessionTimeoutMs) return
   pending.put({ type: 'member', groupId, memberId, value: { ...value, sessionTimeoutMs } })
@@ -242,9 +243,9 @@ function heartbeatIntervalOf({ group, context }: PendingRecords): number {
 }
 
 function resubscribe(pending: PendingRecords, member: Member, request: HeartbeatRequest): StratalogError | null {
-  const value = checkedValue(pending, request, member.value.instanceId)
+  const value = validatedMemberMetadata(pending, request, member.value.instanceId)
   if (value instanceof StratalogError) return value
-  changeValue(pending, member, value)
+  updateMemberMetadata(pending, member, value)
   return null
 }
 
@@ -252,7 +253,7 @@ function resubscribe(pending: PendingRecords, member: Member, request: Heartbeat
  * Stores a changed subscription and bumps the member's epoch, so that a delayed earlier heartbeat cannot undo the
  * change.
  */
-export function changeValue(pending: PendingRecords, member: Member, value: MemberValue): void {
+export function updateMemberMetadata(pending: PendingRecords, member: Member, value: MemberValue): void {
   const former = member.value
   if (sameMemberValue(former, value)) return
   const { memberId, current } = member
@@ -262,7 +263,7 @@ export function changeValue(pending: PendingRecords, member: Member, value: Memb
   if (!sameAssignorInput(former, value)) assignPartitions(pending, false)
 }
 
-function checkedValue(
+function validatedMemberMetadata(
   pending: PendingRecords,
   request: HeartbeatRequest,
   instanceId: string | null = request.instanceId === '' ? null : request.instanceId,
@@ -303,7 +304,7 @@ function checkEpoch(member: Member, epoch: number): StratalogError | null {
   })
 }
 
-export function checkSize({ group, context }: PendingRecords): StratalogError | null {
+export function checkGroupCapacity({ group, context }: PendingRecords): StratalogError | null {
   const { groupSizeMax } = context.config
   if (group.memberCount < groupSizeMax) return null
   const text = `group ${group.groupId} has ${group.memberCount} members; the limit is ${groupSizeMax}`
@@ -316,7 +317,7 @@ function staticMember(group: Group, instanceId: string | null): Member | null {
 }
 
 /** A static member can be replaced if it has left temporarily or missed several heartbeats. */
-function checkReleased(pending: PendingRecords, former: Member): StratalogError | null {
+function checkReplaceable(pending: PendingRecords, former: Member): StratalogError | null {
   const silentMs = pending.nowMs - former.lastHeartbeatMs
   if (former.current.away || silentMs >= MISSED_HEARTBEATS_MAX * heartbeatIntervalOf(pending)) return null
   const text = `instance id ${former.value.instanceId} is in use by member ${former.memberId}, whose last heartbeat arrived ${silentMs} ms ago`
@@ -373,8 +374,8 @@ function responseTo(pending: PendingRecords, request: HeartbeatRequest, member: 
   const { sessionTimeoutMs } = member.value
   // A member with a short session timeout must send heartbeats more often.
   const settledMs = Math.min(heartbeatIntervalOf(pending), Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION))
-  const heartbeatIntervalMs = member.isSettled() ? settledMs : Math.ceil(settledMs / UNSETTLED_SPEED_UP)
+  const heartbeatIntervalMs = member.isSettled() ? settledMs : Math.ceil(settledMs / REBALANCE_HEARTBEAT_FACTOR)
   if (request.memberEpoch !== memberEpoch) return { memberEpoch, heartbeatIntervalMs, assignment: assigned, holdMs: 0 }
-  const holdMs = Math.min(heartbeatIntervalMs, Math.floor(sessionTimeoutMs * HOLD_SHARE))
+  const holdMs = Math.min(heartbeatIntervalMs, Math.floor(sessionTimeoutMs * MAX_DELAY_FRACTION))
   return { memberEpoch, heartbeatIntervalMs, assignment: null, holdMs }
 }

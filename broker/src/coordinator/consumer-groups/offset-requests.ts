@@ -38,11 +38,11 @@ export class OffsetRequests {
     if (error !== null) return error
     const pending = this.#table.pendingOf(group, nowMs)
     const hasInterruptions = pending.context.features.allows('interruptions')
-    const known = hasInterruptions ? commits : commits.map(({ interruption: _, ...rest }) => rest)
+    const supportedCommits = hasInterruptions ? commits : commits.map(({ interruption: _, ...rest }) => rest)
     const committed =
       transaction === null
-        ? commit(pending, member, known)
-        : stage(pending, member, member?.memberId ?? '', transaction, known)
+        ? commit(pending, member, supportedCommits)
+        : stage(pending, member, member?.memberId ?? '', transaction, supportedCommits)
     return this.#table.finish(pending, committed)
   }
 

@@ -74,7 +74,7 @@ export function checkMemberCommit(
   each: OffsetCommit,
   check: CommitCheck = checkCommit,
 ): StratalogError | null {
-  return check(each) ?? checkCommitted(context.topics, each) ?? checkOwner(group, member, each)
+  return check(each) ?? checkPartitionExists(context.topics, each) ?? checkOwner(group, member, each)
 }
 
 /**
@@ -95,7 +95,7 @@ export function setOffsets(
   return commits.map((each) => {
     const { topicId, partition } = each
     const former = pending.group.offsets.get(topicId, partition)
-    const error = check(each) ?? checkCommitted(topics, each)
+    const error = check(each) ?? checkPartitionExists(topics, each)
     if (error !== null) return answer(topicId, partition, former, error)
     if (isMember && former !== undefined && isSame(former, each)) return answer(topicId, partition, former)
     if (!isMember) unstage(pending, topicId, partition)
@@ -188,11 +188,11 @@ export function expire(pending: PendingRecords): void {
   for (const [topicId, partition, value] of [...group.offsets]) {
     if (expiryMs(group, retentionMs, value.committedAtMs) <= nowMs) pending.putOffset(topicId, partition, null)
   }
-  if (isOnlyRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending, true)
+  if (hasOnlyGroupRecord(group) && expiryMs(group, retentionMs) <= nowMs) dropGroup(pending, true)
 }
 
 /** Whether the group has its own record, and no position in any topic. */
-function isOnlyRecord({ hasRecord, offsets, queues }: Group): boolean {
+function hasOnlyGroupRecord({ hasRecord, offsets, queues }: Group): boolean {
   return hasRecord && offsets.size === 0 && queues.size === 0
 }
 
@@ -202,7 +202,7 @@ function isOnlyRecord({ hasRecord, offsets, queues }: Group): boolean {
  */
 export function nextExpiryMs(group: Group, retentionMs: number): number {
   if (group.memberCount > 0 || group.staged !== null) return Number.POSITIVE_INFINITY
-  if (isOnlyRecord(group)) return expiryMs(group, retentionMs)
+  if (hasOnlyGroupRecord(group)) return expiryMs(group, retentionMs)
   let next = Number.POSITIVE_INFINITY
   for (const [, , value] of group.offsets) next = Math.min(next, expiryMs(group, retentionMs, value.committedAtMs))
   return next
@@ -269,7 +269,7 @@ export function answer(
   return { topicId, partition, offset: Math.max(-1, offset), leaderEpoch: Math.max(-1, leaderEpoch), ...rest, error }
 }
 
-function checkCommitted(topics: TopicCatalog, { topicId, partition }: OffsetCommit): StratalogError | null {
+function checkPartitionExists(topics: TopicCatalog, { topicId, partition }: OffsetCommit): StratalogError | null {
   const topic = topics.byId.get(topicId)
   if (topic !== undefined) return checkPartition(topic, partition)
   return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic with id ${topicId}`, { partition })

@@ -231,15 +231,15 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   if (key.queueEnd) return { type: 'queue-end', ...partitionKey(key.queueEnd), value: value && queueEndValue(value) }
   if (key.delayedJob) {
     const { groupId, jobId, dueMs, sequence } = key.delayedJob
-    const name = { groupId: idOf(groupId), jobId: idOf(jobId), dueMs: countOf(dueMs, 'time') }
-    const order = sequence ? { sequence: countOf(sequence, 'sequence') } : {}
+    const name = { groupId: idOf(groupId), jobId: idOf(jobId), dueMs: nonNegativeInteger(dueMs, 'time') }
+    const order = sequence ? { sequence: nonNegativeInteger(sequence, 'sequence') } : {}
     return { type: 'delayed-job', ...name, ...order, value: value && delayedJob(value) }
   }
   if (key.jobDispatch) {
     return { type: 'job-dispatch', groupId: idOf(key.jobDispatch.groupId), value: value && jobDispatch(value) }
   }
   if (key.queuePage) {
-    const page = countOf(key.queuePage.page, 'page')
+    const page = nonNegativeInteger(key.queuePage.page, 'page')
     return { type: 'queue-page', ...partitionKey(key.queuePage), page, value: value && { jobs: openJobs(page, value) } }
   }
   if (key.queueControls) {
@@ -250,8 +250,8 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   if (key.stagedOffsets) {
     const { groupId, producerId, producerEpoch } = key.stagedOffsets
     const transaction = {
-      producerId: countOf(producerId, 'producer id'),
-      producerEpoch: countOf(producerEpoch, 'producer epoch'),
+      producerId: nonNegativeInteger(producerId, 'producer id'),
+      producerEpoch: nonNegativeInteger(producerEpoch, 'producer epoch'),
     }
     return { type: 'staged-offsets', groupId: idOf(groupId), ...transaction, value: value && stagedValue(value) }
   }
@@ -264,7 +264,7 @@ function markOf(
   type: CheckpointMark['type'],
   { checkpointId }: stratalog.v1.CheckpointKey.$Properties,
 ): CheckpointMark {
-  return { type, checkpointId: countOf(checkpointId, 'checkpoint id') }
+  return { type, checkpointId: nonNegativeInteger(checkpointId, 'checkpoint id') }
 }
 
 function memberKey({ groupId, memberId }: stratalog.v1.MemberKey.$Properties) {
@@ -275,7 +275,7 @@ function delayedJob(bytes: Uint8Array): DelayedJob {
   const { everyMs, key, value, headers, cron, timeZone, priority, keepsId, isPut, owner } =
     DelayedJobMessage.decode(bytes)
   return {
-    everyMs: countOf(everyMs, 'interval'),
+    everyMs: nonNegativeInteger(everyMs, 'interval'),
     cron,
     timeZone,
     priority,
@@ -290,7 +290,13 @@ function delayedJob(bytes: Uint8Array): DelayedJob {
 
 function jobDispatch(bytes: Uint8Array): JobDispatch {
   const { topicId, partition, producerId, sequence, jobIds } = JobDispatchMessage.decode(bytes)
-  return { topicId: topicIdOf(topicId), partition, producerId: countOf(producerId, 'producer id'), sequence, jobIds }
+  return {
+    topicId: topicIdOf(topicId),
+    partition,
+    producerId: nonNegativeInteger(producerId, 'producer id'),
+    sequence,
+    jobIds,
+  }
 }
 
 function partitionKey(key: stratalog.v1.OffsetKey.$Properties) {
@@ -298,11 +304,11 @@ function partitionKey(key: stratalog.v1.OffsetKey.$Properties) {
 }
 
 function topicPartitionOf({ topicId, partition }: stratalog.v1.OffsetKey.$Properties) {
-  return { topicId: topicIdOf(topicId ?? NO_BYTES), partition: countOf(partition, 'partition') }
+  return { topicId: topicIdOf(topicId ?? NO_BYTES), partition: nonNegativeInteger(partition, 'partition') }
 }
 
 function queueEndValue(bytes: Uint8Array): { readonly endOffset: number } {
-  return { endOffset: countOf(QueueEndMessage.decode(bytes).endOffset, 'end of a queue') }
+  return { endOffset: nonNegativeInteger(QueueEndMessage.decode(bytes).endOffset, 'end of a queue') }
 }
 
 function openJobs(page: number, bytes: Uint8Array): OpenJob[] {
@@ -313,7 +319,7 @@ function openJobs(page: number, bytes: Uint8Array): OpenJob[] {
     return {
       offset: page * QUEUE_PAGE_OFFSETS + index,
       attempts: attempts[i] ?? 0,
-      notBeforeMs: countOf(notBeforeMs[i], 'time'),
+      notBeforeMs: nonNegativeInteger(notBeforeMs[i], 'time'),
     }
   })
 }
@@ -321,11 +327,11 @@ function openJobs(page: number, bytes: Uint8Array): OpenJob[] {
 function groupValue(bytes: Uint8Array): GroupValue {
   const { epoch, targetEpoch, assignor, topicsVersion, emptySinceMs, classic } = GroupMessage.decode(bytes)
   return {
-    epoch: countOf(epoch, 'epoch'),
-    targetEpoch: countOf(targetEpoch, 'target epoch'),
+    epoch: nonNegativeInteger(epoch, 'epoch'),
+    targetEpoch: nonNegativeInteger(targetEpoch, 'target epoch'),
     assignor,
-    topicsVersion: countOf(topicsVersion, 'topics version'),
-    emptySinceMs: nullIf(countOf(emptySinceMs, 'empty since'), 0),
+    topicsVersion: nonNegativeInteger(topicsVersion, 'topics version'),
+    emptySinceMs: nullIf(nonNegativeInteger(emptySinceMs, 'empty since'), 0),
     ...(classic ? { classic: classicValue(classic) } : {}),
   }
 }
@@ -335,7 +341,7 @@ function classicValue(message: stratalog.v1.ClassicGroup.$Properties): ClassicVa
   return {
     protocolType: protocolType ?? '',
     protocol: protocol || null,
-    generation: countOf(generation, 'generation'),
+    generation: nonNegativeInteger(generation, 'generation'),
     leaderId: leaderId || null,
     members: (members ?? []).map(classicMember),
   }
@@ -378,7 +384,7 @@ function memberValue(bytes: Uint8Array): MemberValue {
 }
 
 function membershipOf({ protocols, version }: stratalog.v1.ClassicMembership.$Properties): ClassicMembership {
-  return { protocols: protocols ?? [], version: countOf(version, 'version of a subscription') }
+  return { protocols: protocols ?? [], version: nonNegativeInteger(version, 'version of a subscription') }
 }
 
 function targetValue(bytes: Uint8Array): { readonly partitions: Assignment } {
@@ -388,7 +394,7 @@ function targetValue(bytes: Uint8Array): { readonly partitions: Assignment } {
 function currentValue(bytes: Uint8Array): CurrentValue {
   const { memberEpoch, previousEpoch, assigned, revoking, away } = CurrentMessage.decode(bytes)
   return {
-    memberEpoch: countOf(memberEpoch, 'member epoch'),
+    memberEpoch: nonNegativeInteger(memberEpoch, 'member epoch'),
     previousEpoch,
     assigned: assignmentFrom(assigned),
     revoking: assignmentFrom(revoking),
@@ -401,7 +407,7 @@ function stagedValue(bytes: Uint8Array): StagedValue {
   return {
     offsets: offsets.map(({ topicId, partition, value, mayRewind }) => ({
       topicId: topicIdOf(topicId ?? NO_BYTES),
-      partition: countOf(partition, 'partition'),
+      partition: nonNegativeInteger(partition, 'partition'),
       value: offsetOf(OffsetMessage.create(value ?? {})),
       ...(mayRewind && { mayRewind }),
     })),
@@ -413,9 +419,9 @@ function stagedValue(bytes: Uint8Array): StagedValue {
 function stagedJobs({ topicId, partition, offsets, stagedAtMs }: stratalog.v1.StagedJobs.$Properties): StagedJobs {
   return {
     topicId: topicIdOf(topicId ?? NO_BYTES),
-    partition: countOf(partition, 'partition'),
-    offsets: (offsets ?? []).map((offset) => countOf(offset, 'offset')),
-    stagedAtMs: countOf(stagedAtMs, 'time'),
+    partition: nonNegativeInteger(partition, 'partition'),
+    offsets: (offsets ?? []).map((offset) => nonNegativeInteger(offset, 'offset')),
+    stagedAtMs: nonNegativeInteger(stagedAtMs, 'time'),
   }
 }
 
@@ -431,15 +437,15 @@ function offsetOf(message: stratalog.v1.OffsetValue): OffsetValue {
     ...(isClamped && { isClamped }),
     leaderEpoch,
     metadata,
-    committedAtMs: countOf(committedAtMs, 'time'),
+    committedAtMs: nonNegativeInteger(committedAtMs, 'time'),
     ...(interruption ? { interruption: interruptionOf(interruption) } : {}),
   }
 }
 
 function interruptionOf({ count, endOffset, underWay }: stratalog.v1.Interruption.$Properties): Interruption {
   return {
-    count: countOf(count, 'count of interruptions'),
-    endOffset: countOf(endOffset, 'end of an interruption'),
+    count: nonNegativeInteger(count, 'count of interruptions'),
+    endOffset: nonNegativeInteger(endOffset, 'end of an interruption'),
     underWay: underWay ?? false,
   }
 }
@@ -467,7 +473,7 @@ function idOf(id: string | null | undefined): string {
   return id
 }
 
-function countOf(value: number | null | undefined, what: string): number {
+function nonNegativeInteger(value: number | null | undefined, what: string): number {
   const count = value ?? 0
   if (!Number.isSafeInteger(count) || count < 0) throw corrupt(`${what} is ${count}`)
   return count

@@ -17,7 +17,7 @@ export interface JobStaging {
   readonly jobs: readonly StagedJobs[]
 }
 
-const NOTHING: StagedValue = { offsets: [], memberId: '' }
+const NOTHING_STAGED: StagedValue = { offsets: [], memberId: '' }
 
 export class StagedJobRequests {
   readonly #table: GroupTable
@@ -31,7 +31,7 @@ export class StagedJobRequests {
     const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const { producerId, producerEpoch } = transaction
-    const existing = group.staged?.get(producerId, producerEpoch) ?? NOTHING
+    const existing = group.staged?.get(producerId, producerEpoch) ?? NOTHING_STAGED
     return checkStaging(this.#table, group, transaction) ?? checkStagedLimits(group, transaction, existing)
   }
 
@@ -64,7 +64,7 @@ export class StagedJobRequests {
 export function stageJobs(pending: PendingRecords, { transaction, jobs }: JobStaging): void {
   const { groupId, staged } = pending.group
   const { producerId, producerEpoch } = transaction
-  const { offsets, memberId, jobs: former = [] } = staged?.get(producerId, producerEpoch) ?? NOTHING
+  const { offsets, memberId, jobs: former = [] } = staged?.get(producerId, producerEpoch) ?? NOTHING_STAGED
   const merged = [...former]
   for (const each of jobs) {
     const index = merged.findIndex(({ topicId, partition }) => topicId === each.topicId && partition === each.partition)

@@ -65,8 +65,8 @@ export function stage(
   let isChanged = false
   const results = commits.map((each) => {
     const { topicId, partition, ...rest } = each
-    const refusal = checkMemberCommit(pending, member, each, check)
-    if (refusal !== null) return answer(topicId, partition, committed.get(topicId, partition), refusal)
+    const commitError = checkMemberCommit(pending, member, each, check)
+    if (commitError !== null) return answer(topicId, partition, committed.get(topicId, partition), commitError)
     const former = staged.get(topicId, partition)?.value
     const existing = former ?? committed.get(topicId, partition)
     if (mayRewind || existing === undefined || isChange(existing, each, member)) {
@@ -177,15 +177,16 @@ export function checkStagedLimits(
   { producerId, producerEpoch }: TransactionId,
   value: StagedValue,
 ): StratalogError | null {
-  const ownBytes = bytesOf.staged(groupId, value)
-  if (ownBytes > TRANSACTION_BYTES_MAX) {
-    const text = `the transaction's offsets or jobs take ${ownBytes} bytes; the limit is ${TRANSACTION_BYTES_MAX}`
+  const transactionBytes = bytesOf.staged(groupId, value)
+  if (transactionBytes > TRANSACTION_BYTES_MAX) {
+    const text = `the transaction's offsets or jobs take ${transactionBytes} bytes; the limit is ${TRANSACTION_BYTES_MAX}`
     const metadata = { field: 'offsets', limit: String(TRANSACTION_BYTES_MAX) }
     return new StratalogError('INVALID_REQUEST', text, { metadata })
   }
   const former = staged?.get(producerId, producerEpoch)
   const count = (staged?.size ?? 0) + (former === undefined ? 1 : 0)
-  const bytes = (staged?.stateBytes ?? 0) - (former === undefined ? 0 : bytesOf.staged(groupId, former)) + ownBytes
+  const bytes =
+    (staged?.stateBytes ?? 0) - (former === undefined ? 0 : bytesOf.staged(groupId, former)) + transactionBytes
   if (count <= STAGED_TRANSACTIONS_MAX && bytes <= STAGED_BYTES_MAX) return null
   const text = `group ${groupId} would have ${count} open transactions with ${bytes} bytes staged; the limits are ${STAGED_TRANSACTIONS_MAX} transactions and ${STAGED_BYTES_MAX} bytes`
   return new StratalogError('OVERLOADED', text)

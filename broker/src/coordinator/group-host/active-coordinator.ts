@@ -218,7 +218,7 @@ export class ActiveCoordinator {
     const join = (requestId: number): ShardCommand<null> => {
       return (shard, nowMs) => shard.classic.join(request, requestId, nowMs)
     }
-    return this.#exchange(groupId, join, onWaiting) as Promise<JoinResponse>
+    return this.#runClassicRequest(groupId, join, onWaiting) as Promise<JoinResponse>
   }
 
   /** Responds when the group's leader has assigned the partitions. Errors: those of {@link run}. */
@@ -226,7 +226,7 @@ export class ActiveCoordinator {
     const sync = (requestId: number): ShardCommand<null> => {
       return (shard, nowMs) => shard.classic.sync(request, requestId, nowMs)
     }
-    return this.#exchange(request.groupId, sync, () => undefined) as Promise<SyncResponse>
+    return this.#runClassicRequest(request.groupId, sync, () => undefined) as Promise<SyncResponse>
   }
 
   /**
@@ -409,7 +409,7 @@ export class ActiveCoordinator {
   }
 
   /** Runs a JoinGroup or SyncGroup and waits for its response. @param command builds the command for a request id. */
-  async #exchange(
+  async #runClassicRequest(
     groupId: string,
     command: (requestId: number) => ShardCommand<null>,
     onWaiting: (requestId: number) => void,

@@ -86,7 +86,7 @@ export class GroupCoordinator {
    */
   host(hosting: Hosting): Promise<void> {
     this.#hosting = hosting
-    return this.#changes.run(() => this.#converge()).catch(this.#options.onFatal)
+    return this.#changes.run(() => this.#reconcilePartitions()).catch(this.#options.onFatal)
   }
 
   topicsChanged(topics: TopicCatalog): void {
@@ -183,7 +183,7 @@ export class GroupCoordinator {
     await this.#changes.run(() => this.#closeAll(this.#hosted.partitions()))
   }
 
-  async #converge(): Promise<void> {
+  async #reconcilePartitions(): Promise<void> {
     const hosting = this.#hosting
     if (hosting === null || this.#closed) return
     const { open, assigned, partitionCount, topicId } = hosting

@@ -7,7 +7,13 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'
-import { type AppliedPosition, appliedFrom, batchApplied, isMark, markSeen } from '../applied-position.ts'
+import {
+  type AppliedPosition,
+  appliedFrom,
+  isMark,
+  positionAfterBatch,
+  positionAfterMark,
+} from '../applied-position.ts'
 import { decodeRecord } from '../consumer-groups/record-codec.ts'
 import type { AppliedRecord, GroupRecordStore } from './group-record-store.ts'
 
@@ -44,13 +50,13 @@ export class GroupLogState implements ReplicatedState {
     const applied: AppliedRecord[] = []
     let position = this.#position
     for (const { baseOffset, endOffset, sizeBytes, records } of batches) {
-      position = batchApplied(position, endOffset, sizeBytes)
+      position = positionAfterBatch(position, endOffset, sizeBytes)
       for (const { key, value } of records) {
         if (key === null) {
           throw new StratalogError('CORRUPT_MESSAGE', `the batch at offset ${baseOffset} has a record without a key`)
         }
         const record = decodeRecord(key, value)
-        if (isMark(record)) position = markSeen(position, record, baseOffset)
+        if (isMark(record)) position = positionAfterMark(position, record, baseOffset)
         else applied.push({ record, encoded: { key, value } })
       }
     }

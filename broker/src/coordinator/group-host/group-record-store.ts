@@ -48,7 +48,7 @@ export async function resetAppliedPositions(store: KeyValueStore): Promise<void>
   if (positions.length > 0) await store.batch(positions, { sync: true })
 }
 
-const REMOVED_COUNT_MAX = 10_000
+const DELETE_BATCH_COUNT_MAX = 10_000
 /** A query for due jobs ends with the first job that reaches this total size. */
 const DUE_BYTES_MAX = 8 * 1024 * 1024
 
@@ -218,7 +218,7 @@ export class GroupRecordStore {
     let deletions: StoreOperation[] = []
     for await (const [key] of this.#store.iterate(keysWithPrefix(this.#prefix))) {
       deletions.push({ kind: 'delete', key })
-      if (deletions.length < REMOVED_COUNT_MAX) continue
+      if (deletions.length < DELETE_BATCH_COUNT_MAX) continue
       await this.#store.batch(deletions, { sync: false })
       deletions = []
     }

@@ -9,14 +9,14 @@ import {
   PendingHeartbeat,
   requestOf,
   silentMs,
+  startWithWaitingMember,
   TOPIC_ID,
   TOPICS,
-  withWaiting,
 } from '../../testing/offsets-partition.ts'
 import { topicsDelta, topicsOf } from '../consumer-groups/topic-catalog.ts'
 
 test('a heartbeat without changes is parked for the interval, or for the shorter wait that it requests', async () => {
-  const { clock, partition, request, memberEpoch, waiting } = await withWaiting()
+  const { clock, partition, request, memberEpoch, waiting } = await startWithWaitingMember()
   await clock.advance(2900)
   assert.equal(waiting.outcome, null)
   await clock.advance(300)
@@ -30,7 +30,7 @@ test('a heartbeat without changes is parked for the interval, or for the shorter
 })
 
 test('a parked heartbeat completes on a revocation, a freed partition or a topic change', async () => {
-  const { partition, memberEpoch, waiting } = await withWaiting()
+  const { partition, memberEpoch, waiting } = await startWithWaitingMember()
   const { memberEpoch: otherEpoch } = await join(partition, 'g', 'n')
   await settled()
   assert.deepEqual(waiting.partitions, [0])
@@ -53,7 +53,7 @@ test('a parked heartbeat completes on a revocation, a freed partition or a topic
 })
 
 test('a change that is not committed yet is not sent', async () => {
-  const { cluster, partition, waiting } = await withWaiting()
+  const { cluster, partition, waiting } = await startWithWaitingMember()
   cluster.holdsCommits = true
   const joining = join(partition, 'g', 'n')
   await settled()
@@ -66,7 +66,7 @@ test('a change that is not committed yet is not sent', async () => {
 })
 
 test('a later heartbeat or a leave completes the parked heartbeat', async () => {
-  const { partition, request, memberEpoch, waiting } = await withWaiting()
+  const { partition, request, memberEpoch, waiting } = await startWithWaitingMember()
   const next = new PendingHeartbeat(partition, request)
   await settled()
   assert.equal(waiting.response?.memberEpoch, memberEpoch)
@@ -78,7 +78,7 @@ test('a later heartbeat or a leave completes the parked heartbeat', async () => 
 })
 
 test('parking does not extend the session, which counts from the arrival of the heartbeat', async () => {
-  const { clock, partition, waiting } = await withWaiting()
+  const { clock, partition, waiting } = await startWithWaitingMember()
   await clock.advance(2000)
   assert.equal(await silentMs(partition, 'm'), 2000)
   waiting.leave()
@@ -94,7 +94,7 @@ test('parking does not extend the session, which counts from the arrival of the 
 })
 
 test('the time in which the coordinator was paused does not count against a member', async () => {
-  const { clock, partition, waiting, request } = await withWaiting()
+  const { clock, partition, waiting, request } = await startWithWaitingMember()
   waiting.leave()
   await clock.advance(2000)
   clock.suspend(60_000)
@@ -109,7 +109,7 @@ test('the time in which the coordinator was paused does not count against a memb
 })
 
 test('a coordinator pause does not count against the rebalance timeout', async () => {
-  const { clock, partition, waiting } = await withWaiting()
+  const { clock, partition, waiting } = await startWithWaitingMember()
   await join(partition, 'g', 'n')
   await settled()
   const { memberEpoch } = waiting.response!
@@ -129,7 +129,7 @@ test('a coordinator pause does not count against the rebalance timeout', async (
 })
 
 test('a heartbeat that is completed later counts from its arrival', async () => {
-  const { clock, partition, waiting } = await withWaiting()
+  const { clock, partition, waiting } = await startWithWaitingMember()
   await clock.advance(2000)
   await join(partition, 'g', 'n')
   await settled()
@@ -138,7 +138,7 @@ test('a heartbeat that is completed later counts from its arrival', async () => 
 })
 
 test('a waiting heartbeat is answered when its member is removed, when leadership is lost, and when the broker stops', async () => {
-  const removed = await withWaiting()
+  const removed = await startWithWaitingMember()
   await join(removed.partition, 'g', 'n')
   await settled()
   const { memberEpoch } = removed.waiting.response!
@@ -151,7 +151,7 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
     await removed.clock.advance(100)
   }
 
-  const deposed = await withWaiting()
+  const deposed = await startWithWaitingMember()
   const second = await openReplica(deposed.cluster, 2, deposed.clock)
   deposed.cluster.elect(2)
   await settled()
@@ -160,7 +160,7 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   await settled()
   assert.equal(there.outcome, null, 'it waits at the next coordinator')
 
-  const stopping = await withWaiting()
+  const stopping = await startWithWaitingMember()
   active(stopping.partition).endParking(new StratalogError('SHUTTING_DOWN'))
   await settled()
   assert.equal(stopping.waiting.outcome, 'SHUTTING_DOWN')

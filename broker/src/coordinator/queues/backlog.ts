@@ -29,7 +29,7 @@ export interface BacklogOptions {
 export const EXPIRY_SCAN_MS = 250
 /** Limit on dead letters in flight. Above it, jobs expire only when they are about to be delivered. */
 const EXPIRING_COUNT_MAX = 500
-const EXPIRED = 'the job expired before a worker finished it'
+const EXPIRED_REASON = 'the job expired before a worker finished it'
 
 export class Backlog {
   readonly fresh: NewJobs = new NewJobs()
@@ -122,7 +122,7 @@ export class Backlog {
     for (let job = jobs[0]; job !== undefined; job = jobs[0]) {
       if (this.#isWanted(job)) {
         const isExpired = nowMs >= this.#expiryMs(job)
-        if (!isExpired || !this.#hasCapacity() || !open.hasCapacity(partition) || !mayExpire()) return
+        if (!isExpired || !this.#mayDeadLetterMore() || !open.hasCapacity(partition) || !mayExpire()) return
       }
       this.reject(this.fresh.shift(partition), nowMs, undefined)
     }
@@ -134,7 +134,7 @@ export class Backlog {
       if (known.timestampMs === null) continue
       const expiryMs = policy.expiryMs(known.timestampMs, known.options)
       const isExpired = nowMs >= expiryMs && !known.job.isTaken && !staged.has(known)
-      if (isExpired && this.#hasCapacity()) this.#expire(known, undefined)
+      if (isExpired && this.#mayDeadLetterMore()) this.#expire(known, undefined)
       else this.scanBy(expiryMs)
     }
   }
@@ -142,17 +142,18 @@ export class Backlog {
   #scanNew(partition: number, nowMs: number): void {
     for (const job of this.fresh.of(partition)) {
       const expiryMs = this.#expiryMs(job)
-      if (nowMs < expiryMs || !this.#hasCapacity()) this.scanBy(expiryMs)
+      if (nowMs < expiryMs || !this.#mayDeadLetterMore()) this.scanBy(expiryMs)
       else if (this.#isWanted(job) && !this.#expiring.has(job)) {
         this.#expiring.add(job)
-        this.#options.transitions.condemnNew(job, job.content, EXPIRED)
+        this.#options.transitions.condemnNew(job, job.content, EXPIRED_REASON)
       }
     }
   }
 
   #expire(known: TrackedJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
     known.mayDeadLetter = mayDeadLetter
-    const reason = known.lastError === null ? EXPIRED : `${EXPIRED}; its last attempt failed with: ${known.lastError}`
+    const reason =
+      known.lastError === null ? EXPIRED_REASON : `${EXPIRED_REASON}; its last attempt failed with: ${known.lastError}`
     this.#options.transitions.condemn(known, reason)
   }
 
@@ -161,7 +162,7 @@ export class Backlog {
     return !open.ledgerOf(job).isFinishedEarly(job.offset) && policy.accepts(job.content, job.options)
   }
 
-  #hasCapacity(): boolean {
+  #mayDeadLetterMore(): boolean {
     return this.#options.transitions.condemnedCount + this.#expiring.size < EXPIRING_COUNT_MAX
   }
 

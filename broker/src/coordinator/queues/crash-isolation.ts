@@ -71,8 +71,8 @@ export class CrashIsolation {
     const { worker } = claim
     const trial = this.#trialInFlight()
     if (trial !== null) {
-      const isOwn = trial.claim.isOnce ? trial.claim === claim : trial.claim.worker === worker
-      return isOwn && nowMs < trial.isolatedUntilMs ? 'none' : 'ordinary'
+      const isRunningTrial = trial.claim.isOnce ? trial.claim === claim : trial.claim.worker === worker
+      return isRunningTrial && nowMs < trial.isolatedUntilMs ? 'none' : 'ordinary'
     }
     if (!this.suspects.has(null)) this.#draining = null
     if (!this.suspects.has(claim.partitions)) return 'ordinary'

@@ -47,7 +47,7 @@ export class JobLedger {
   readonly #pages = new Map<number, Set<Entry>>()
   readonly #deadlines = new DeadlineQueue<Entry>()
   /** The offsets of jobs that were finished early, by page number. */
-  readonly #early = new Map<number, Set<number>>()
+  readonly #finishedEarlyByPage = new Map<number, Set<number>>()
   #earlyCount = 0
   #nextOffset: number
   #takenCount = 0
@@ -55,14 +55,14 @@ export class JobLedger {
   #storedEnd: number
   readonly #storedPages: Set<number>
   /** The end offset to store next. */
-  #end: number
+  #nextStoredEnd: number
   readonly #changedPages = new Set<number>()
 
   /** @param progress null if the group is new to the partition and starts at `startOffset`. */
   constructor(key: LedgerKey, progress: QueueProgress | null, startOffset: number) {
     this.#key = key
-    this.#end = progress?.endOffset ?? startOffset
-    this.#nextOffset = this.#end
+    this.#nextStoredEnd = progress?.endOffset ?? startOffset
+    this.#nextOffset = this.#nextStoredEnd
     this.#storedEnd = progress?.endOffset ?? -1
     this.#storedPages = new Set(progress?.pages.keys())
     for (const jobs of progress?.pages.values() ?? []) for (const job of jobs) this.#restore(job)
@@ -149,7 +149,7 @@ export class JobLedger {
   /** Marks the delivery in flight to be stored, so that it counts after a failover. */
   storeDelivery(job: Job, kind: DeliveryKind): void {
     this.#entryOf(job).storedDelivery = kind
-    this.#changed(job.offset)
+    this.#markChanged(job.offset)
   }
 
   /** Marks a restored job as taken again by the delivery that was in flight at failover, so that it can be ended. */
@@ -174,7 +174,7 @@ export class JobLedger {
     entry.storedDelivery = null
     this.#takenCount--
     this.#schedule(entry, notBeforeMs)
-    this.#changed(entry.offset)
+    this.#markChanged(entry.offset)
   }
 
   /** Releases a job that its worker has not started. */
@@ -190,7 +190,7 @@ export class JobLedger {
 
   /** Includes the open job in the next save. */
   save(job: Job): void {
-    this.#changed(this.#entryOf(job).offset)
+    this.#markChanged(this.#entryOf(job).offset)
   }
 
   /** Marks a job for dead-lettering, so that no coordinator delivers it again. It is taken until {@link finish}. */
@@ -198,32 +198,32 @@ export class JobLedger {
     if (!job.isTaken) this.#takenCount++
     this.#entryOf(job).isTaken = true
     this.extend(job, Number.POSITIVE_INFINITY)
-    this.#changed(job.offset)
+    this.#markChanged(job.offset)
   }
 
   /** Closes a job that is done or permanently dropped. */
   finish(job: Job): void {
     const entry = this.#entryOf(job)
     this.#remove(entry)
-    this.#changed(entry.offset)
+    this.#markChanged(entry.offset)
   }
 
   /** Finishes all new jobs up to and including `offset`. */
   skipThrough(offset: number): void {
     if (offset < this.#nextOffset) return
     this.#nextOffset = offset + 1
-    this.#changed(offset)
+    this.#markChanged(offset)
   }
 
   /** Whether a job at or beyond `nextOffset` is finished. */
   isFinishedEarly(offset: number): boolean {
-    return this.#earlyCount > 0 && this.#early.get(pageOf(offset))?.has(offset) === true
+    return this.#earlyCount > 0 && this.#finishedEarlyByPage.get(pageOf(offset))?.has(offset) === true
   }
 
   /** Counts the jobs from `startOffset` to `endOffset`, exclusive, for which {@link isFinishedEarly} holds. */
   finishedEarlyCount(startOffset: number, endOffset: number): number {
     let count = 0
-    for (const offsets of this.#early.values())
+    for (const offsets of this.#finishedEarlyByPage.values())
       for (const each of offsets) if (each >= startOffset && each < endOffset) count++
     return count
   }
@@ -250,7 +250,7 @@ export class JobLedger {
   }
 
   get hasChanges(): boolean {
-    return this.#changedPages.size > 0 || this.#end !== this.#storedEnd
+    return this.#changedPages.size > 0 || this.#nextStoredEnd !== this.#storedEnd
   }
 
   /**
@@ -262,9 +262,9 @@ export class JobLedger {
    */
   takeChanges(): QueueRecord[] {
     const records = this.#takePages()
-    if (this.#end === this.#storedEnd) return records
-    records.push({ type: 'queue-end', ...this.#key, value: { endOffset: this.#end } })
-    this.#storedEnd = this.#end
+    if (this.#nextStoredEnd === this.#storedEnd) return records
+    records.push({ type: 'queue-end', ...this.#key, value: { endOffset: this.#nextStoredEnd } })
+    this.#storedEnd = this.#nextStoredEnd
     if (this.#earlyCount === 0) return records
     // Remove the markers only after the end record. Otherwise a partial save would make those jobs new again.
     this.#dropPassedEarly()
@@ -279,11 +279,11 @@ export class JobLedger {
       if (isTaken) takenCount++
     }
     invariant(takenCount === this.#takenCount, () => `${takenCount} jobs are taken, ${this.#takenCount} are counted`)
-    invariant(this.#end <= this.#nextOffset, 'the end offset to store is beyond the next offset')
+    invariant(this.#nextStoredEnd <= this.#nextOffset, 'the end offset to store is beyond the next offset')
   }
 
   #restore(stored: OpenJob): void {
-    const isPassed = stored.offset < this.#end
+    const isPassed = stored.offset < this.#nextStoredEnd
     if (isFinishedEarly(stored) && !isPassed) this.#addEarly(stored.offset)
     else if (!isFinishedEarly(stored) && isPassed) {
       if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
@@ -297,8 +297,10 @@ export class JobLedger {
     const records: QueueRecord[] = []
     // Write pages in ascending order, so that a partial save never finishes a later job of a key before an earlier one.
     for (const page of [...this.#changedPages].sort((a, b) => a - b)) {
-      const jobs = [...(this.#pages.get(page) ?? [])].filter(({ offset }) => offset < this.#end).map(storedJob)
-      for (const offset of this.#early.get(page) ?? []) jobs.push(finishedEarly(offset))
+      const jobs = [...(this.#pages.get(page) ?? [])]
+        .filter(({ offset }) => offset < this.#nextStoredEnd)
+        .map(storedJob)
+      for (const offset of this.#finishedEarlyByPage.get(page) ?? []) jobs.push(finishedEarly(offset))
       if (jobs.length > 0) this.#storedPages.add(page)
       else if (!this.#storedPages.delete(page)) continue
       jobs.sort((a, b) => a.offset - b.offset)
@@ -310,20 +312,20 @@ export class JobLedger {
 
   #addEarly(offset: number): void {
     const page = pageOf(offset)
-    this.#early.set(page, (this.#early.get(page) ?? new Set<number>()).add(offset))
+    this.#finishedEarlyByPage.set(page, (this.#finishedEarlyByPage.get(page) ?? new Set<number>()).add(offset))
     this.#earlyCount++
   }
 
   #dropPassedEarly(): void {
-    for (const [page, offsets] of this.#early) {
-      if (page > pageOf(this.#end)) continue
+    for (const [page, offsets] of this.#finishedEarlyByPage) {
+      if (page > pageOf(this.#nextStoredEnd)) continue
       for (const offset of offsets) {
-        if (offset >= this.#end) continue
+        if (offset >= this.#nextStoredEnd) continue
         offsets.delete(offset)
         this.#earlyCount--
         this.#changedPages.add(page)
       }
-      if (offsets.size === 0) this.#early.delete(page)
+      if (offsets.size === 0) this.#finishedEarlyByPage.delete(page)
     }
   }
 
@@ -353,16 +355,16 @@ export class JobLedger {
   }
 
   /** Marks a job's page for the next save, and advances the end offset past the job. */
-  #changed(offset: number): void {
+  #markChanged(offset: number): void {
     this.#changedPages.add(pageOf(offset))
-    if (offset < this.#end) return
-    if (pageOf(this.#end) < pageOf(offset)) this.#changedUpTo(offset)
-    this.#end = offset + 1
+    if (offset < this.#nextStoredEnd) return
+    if (pageOf(this.#nextStoredEnd) < pageOf(offset)) this.#markPagesChangedUpTo(offset)
+    this.#nextStoredEnd = offset + 1
   }
 
-  #changedUpTo(offset: number): void {
+  #markPagesChangedUpTo(offset: number): void {
     for (const page of this.#pages.keys()) {
-      if (page >= pageOf(this.#end) && page <= pageOf(offset)) this.#changedPages.add(page)
+      if (page >= pageOf(this.#nextStoredEnd) && page <= pageOf(offset)) this.#changedPages.add(page)
     }
   }
 

@@ -38,7 +38,7 @@ export class JobLocks {
    * otherwise when their locks expire.
    */
   removeWorker(worker: Worker): void {
-    markNeighbours(worker)
+    markLostTogether(worker)
     for (const taken of worker.taken) {
       taken.worker = null
       if (worker.options.isBound) this.#transitions.interrupt(taken, DISCONNECTED)
@@ -72,7 +72,7 @@ export class JobLocks {
       return
     }
     if (worker !== null) {
-      if (!taken.hadNeighbours) markNeighbours(worker)
+      if (!taken.hadNeighbours) markLostTogether(worker)
       if (!lost.has(worker)) lost.set(worker, [])
       lost.get(worker)!.push(this.#open.idOf(taken))
     }
@@ -81,6 +81,6 @@ export class JobLocks {
 }
 
 /** Records that a failed worker held several jobs, any of which may have caused the failure. */
-function markNeighbours({ taken }: Worker): void {
+function markLostTogether({ taken }: Worker): void {
   if (taken.size > 1) for (const known of taken) known.hadNeighbours = true
 }

@@ -29,7 +29,7 @@ export class KeyedJobs {
   /** Restored jobs that are not ordered yet; null once the restore is complete. */
   #restored: KeyedJob[] | null = []
   #sequence = 0
-  #unsavedEndCount = 0
+  #unsavedFinishCount = 0
 
   constructor(open: OpenJobs, staged: StagedJobs, hasPriorities: boolean) {
     this.#open = open
@@ -48,12 +48,12 @@ export class KeyedJobs {
 
   /** Adds a new job, which must already be open in its ledger. */
   admit(known: TrackedJob, content: JobContent): void {
-    const member = this.#keyedJobOf(known, content, false)
-    const former = this.#order.firstOf(member)
-    this.#add(member)
-    if (this.#order.firstOf(member) !== member) return
+    const keyedJob = this.#keyedJobOf(known, content, false)
+    const former = this.#order.firstOf(keyedJob)
+    this.#add(keyedJob)
+    if (this.#order.firstOf(keyedJob) !== keyedJob) return
     this.lanes.remove(former)
-    this.lanes.add(member)
+    this.lanes.add(keyedJob)
   }
 
   /** Adds a job that the previous coordinator left open. */
@@ -68,55 +68,55 @@ export class KeyedJobs {
    * @returns false, without completing it, while a finished job is not saved yet.
    */
   endRestore(): boolean {
-    if (this.#unsavedEndCount > 0) return false
-    const members = inEnqueueOrder((this.#restored ?? []).filter(({ known }) => this.#open.isOpen(known)))
+    if (this.#unsavedFinishCount > 0) return false
+    const keyedJobs = inEnqueueOrder((this.#restored ?? []).filter(({ known }) => this.#open.isOpen(known)))
     this.#restored = null
-    for (const member of members) this.#add(member)
-    for (const member of members) {
-      const { known } = member
+    for (const keyedJob of keyedJobs) this.#add(keyedJob)
+    for (const keyedJob of keyedJobs) {
+      const { known } = keyedJob
       if (!this.#open.isWaiting(known)) continue
-      const isFirst = this.#order.firstOf(member) === member
-      const mayRedeliver = isFirst && member.hasBegun
+      const isFirst = this.#order.firstOf(keyedJob) === keyedJob
+      const mayRedeliver = isFirst && keyedJob.hasBegun
       this.#open.ledgerOf(known).wait(known.job, mayRedeliver ? known.job.deadlineMs : Number.POSITIVE_INFINITY)
-      if (isFirst && !member.hasBegun) this.lanes.add(member)
+      if (isFirst && !keyedJob.hasBegun) this.lanes.add(keyedJob)
     }
     return true
   }
 
   /** Whether the job has been delivered before and is first for its key. */
   mayRedeliver(known: TrackedJob): boolean {
-    const member = this.#jobs.get(known)
-    return member?.hasBegun === true && this.#order.firstOf(member) === member
+    const keyedJob = this.#jobs.get(known)
+    return keyedJob?.hasBegun === true && this.#order.firstOf(keyedJob) === keyedJob
   }
 
   /** Withdraws the job from delivery. It blocks its key until it is finished. */
   withdraw(known: TrackedJob): void {
-    const member = this.#jobs.get(known)
-    if (member !== undefined) this.lanes.remove(member)
+    const keyedJob = this.#jobs.get(known)
+    if (keyedJob !== undefined) this.lanes.remove(keyedJob)
   }
 
   /** Unblocks the key once the job is saved as finished. Before that, a failover could redeliver it out of order. */
   finish(known: TrackedJob, afterSave: AfterSave): void {
     this.withdraw(known)
-    this.#unsavedEndCount++
+    this.#unsavedFinishCount++
     afterSave.add(() => this.#unblockKey(known))
   }
 
   #unblockKey(known: TrackedJob): void {
-    this.#unsavedEndCount--
-    const member = this.#jobs.get(known)
+    this.#unsavedFinishCount--
+    const keyedJob = this.#jobs.get(known)
     this.#jobs.delete(known)
-    const next = member === undefined ? null : this.#order.end(member)
+    const next = keyedJob === undefined ? null : this.#order.end(keyedJob)
     // The next job may already be finished, condemned or staged.
     if (next === null || !this.#open.isWaiting(next.known) || this.#staged.has(next.known)) return
     if (next.hasBegun) this.#open.ledgerOf(next.known).wait(next.known.job, 0)
     else this.lanes.add(next)
   }
 
-  #add(member: KeyedJob): void {
-    member.sequence = ++this.#sequence
-    this.#jobs.set(member.known, member)
-    this.#order.add(member, this.#open.ledgers.length)
+  #add(keyedJob: KeyedJob): void {
+    keyedJob.sequence = ++this.#sequence
+    this.#jobs.set(keyedJob.known, keyedJob)
+    this.#order.add(keyedJob, this.#open.ledgers.length)
   }
 
   #keyedJobOf(known: TrackedJob, content: JobContent, hasBegun: boolean): KeyedJob {
@@ -136,13 +136,13 @@ export class KeyedJobs {
 }
 
 /** Merges the partitions by timestamp, each in the order of its offsets. */
-function inEnqueueOrder(members: KeyedJob[]): readonly KeyedJob[] {
-  members.sort((a, b) => a.known.job.offset - b.known.job.offset)
+function inEnqueueOrder(keyedJobs: KeyedJob[]): readonly KeyedJob[] {
+  keyedJobs.sort((a, b) => a.known.job.offset - b.known.job.offset)
   const latestMs = new Map<number, number>()
-  const timed = members.map((member) => {
-    const atMs = Math.max(member.timestampMs, latestMs.get(member.known.partition) ?? member.timestampMs)
-    latestMs.set(member.known.partition, atMs)
-    return { member, atMs }
+  const timed = keyedJobs.map((keyedJob) => {
+    const atMs = Math.max(keyedJob.timestampMs, latestMs.get(keyedJob.known.partition) ?? keyedJob.timestampMs)
+    latestMs.set(keyedJob.known.partition, atMs)
+    return { member: keyedJob, atMs }
   })
-  return timed.sort((a, b) => a.atMs - b.atMs).map(({ member }) => member)
+  return timed.sort((a, b) => a.atMs - b.atMs).map(({ member: keyedJob }) => keyedJob)
 }

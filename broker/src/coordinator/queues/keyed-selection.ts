@@ -70,20 +70,23 @@ export class KeyedSelection {
   #first(partitions: Claim['partitions']): KeyedJob | null {
     const { keyed, backlog, open, hasPriorities, isBehind } = this.#options
     const { fresh } = backlog
-    const isMerged = open.ledgers.length > 1
+    const hasSeveralPartitions = open.ledgers.length > 1
     const lookahead = hasPriorities ? Number.POSITIVE_INFINITY : LOOKAHEAD_COUNT
     for (;;) {
       const first = keyed.lanes.first(partitions)
-      if (first !== null && !isMerged) return first
+      if (first !== null && !hasSeveralPartitions) return first
       if (first === null && fresh.countOf((partition) => isIn(partitions, partition)) === 0) return null
-      if (isMerged && open.ledgers.some((_, partition) => fresh.of(partition).length === 0 && isBehind(partition))) {
+      if (
+        hasSeveralPartitions &&
+        open.ledgers.some((_, partition) => fresh.of(partition).length === 0 && isBehind(partition))
+      ) {
         this.isWaiting = true
         return null
       }
       const next = this.#nextToAdmit()
       if (next === null) return first
-      const isFar = first !== null && keyed.sequence - first.sequence >= lookahead
-      if (isFar && next.content.timestampMs > first.timestampMs) return first
+      const isPastLookahead = first !== null && keyed.sequence - first.sequence >= lookahead
+      if (isPastLookahead && next.content.timestampMs > first.timestampMs) return first
       fresh.shift(next.partition)
       if (!backlog.skip(next)) keyed.admit(open.add(next, open.ledgerOf(next).holdNew(next.offset)), next.content)
     }
@@ -121,9 +124,9 @@ export class KeyedSelection {
     if (first.known.content !== null) return true
     if (first.known.isLoading) return false
     let bytes = 0
-    for (const member of keyed.lanes.leading(first, LOAD_COUNT_MAX)) {
-      if (member.known.content === null) open.load(member.known)
-      bytes += member.bytes
+    for (const keyedJob of keyed.lanes.leading(first, LOAD_COUNT_MAX)) {
+      if (keyedJob.known.content === null) open.load(keyedJob.known)
+      bytes += keyedJob.bytes
       if (bytes >= LOAD_BYTES_MAX) break
     }
     return false

@@ -17,7 +17,7 @@ const BYTES_MAX = 8 * 1024 * 1024
 export class NewJobs {
   readonly #partitions: NewJob[][] = []
   readonly #priorities = new PriorityScheduler()
-  #turn = 0
+  #nextPartition = 0
   #bytes = 0
 
   get partitionCount(): number {
@@ -72,9 +72,9 @@ export class NewJobs {
   #nextRoundRobin(isReady: (partition: number) => boolean): number | undefined {
     const count = this.#partitions.length
     for (let step = 0; step < count; step++) {
-      const partition = (this.#turn + step) % count
+      const partition = (this.#nextPartition + step) % count
       if (!isReady(partition)) continue
-      this.#turn = partition + 1
+      this.#nextPartition = partition + 1
       return partition
     }
     return undefined

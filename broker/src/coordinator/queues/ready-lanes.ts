@@ -24,18 +24,18 @@ export class ReadyLanes {
     return this.#count
   }
 
-  add(member: KeyedJob): void {
-    if (member.isReady) return
-    member.isReady = true
+  add(keyedJob: KeyedJob): void {
+    if (keyedJob.isReady) return
+    keyedJob.isReady = true
     this.#count++
-    if (member.isInLane) this.#staleCount--
-    else this.#laneOf(member).push(member)
-    member.isInLane = true
+    if (keyedJob.isInLane) this.#staleCount--
+    else this.#laneOf(keyedJob).push(keyedJob)
+    keyedJob.isInLane = true
   }
 
-  remove(member: KeyedJob): void {
-    if (!member.isReady) return
-    member.isReady = false
+  remove(keyedJob: KeyedJob): void {
+    if (!keyedJob.isReady) return
+    keyedJob.isReady = false
     this.#count--
     if (++this.#staleCount <= STALE_COUNT_MAX + this.#count) return
     for (const lanes of this.#lanes) for (const lane of lanes.values()) this.#leading(lane, Number.POSITIVE_INFINITY)
@@ -48,21 +48,21 @@ export class ReadyLanes {
   }
 
   /** Removes the result of {@link first}. */
-  take(member: KeyedJob, partitions: Claim['partitions']): void {
-    this.#priorities.advance(this.#readyPriorities(partitions), member.priority)
-    this.remove(member)
+  take(keyedJob: KeyedJob, partitions: Claim['partitions']): void {
+    this.#priorities.advance(this.#readyPriorities(partitions), keyedJob.priority)
+    this.remove(keyedJob)
   }
 
   /** The first `count` jobs of the given job's lane. */
-  leading(member: KeyedJob, count: number): readonly KeyedJob[] {
-    return this.#leading(this.#laneOf(member), count)
+  leading(keyedJob: KeyedJob, count: number): readonly KeyedJob[] {
+    return this.#leading(this.#laneOf(keyedJob), count)
   }
 
   #leading(lane: Heap<KeyedJob>, count: number): readonly KeyedJob[] {
-    const members: KeyedJob[] = []
-    while (members.length < count && this.#front(lane) !== undefined) members.push(lane.pop()!)
-    for (const member of members) lane.push(member)
-    return members
+    const keyedJobs: KeyedJob[] = []
+    while (keyedJobs.length < count && this.#front(lane) !== undefined) keyedJobs.push(lane.pop()!)
+    for (const keyedJob of keyedJobs) lane.push(keyedJob)
+    return keyedJobs
   }
 
   #readyPriorities(partitions: Claim['partitions']): readonly number[] {

@@ -17,7 +17,7 @@ import { stagedElsewhere } from './delivery-errors.ts'
 import type { JobLedger } from './job-ledger.ts'
 import { positionOf, type TrackedJob } from './waiting-workers.ts'
 
-interface Stage {
+interface TransactionJobs {
   readonly transaction: TransactionId
   /** Each job with the action to run if the transaction aborts; null = its worker still holds it. */
   readonly jobs: Map<TrackedJob, (() => void) | null>
@@ -35,8 +35,8 @@ export interface UnstagedJob {
 export class StagedJobs {
   readonly #ledgers: readonly JobLedger[]
   readonly #afterSave: AfterSave
-  readonly #stageOf = new Map<TrackedJob, Stage>()
-  readonly #byProducer = new Map<number, readonly Stage[]>()
+  readonly #stageOf = new Map<TrackedJob, TransactionJobs>()
+  readonly #byProducer = new Map<number, readonly TransactionJobs[]>()
   #abandoned: TransactionId[] = []
 
   /** @param ledgers by partition. */
@@ -139,7 +139,7 @@ export class StagedJobs {
     })
   }
 
-  #add(known: TrackedJob, { producerId, producerEpoch }: TransactionId): Stage {
+  #add(known: TrackedJob, { producerId, producerEpoch }: TransactionId): TransactionJobs {
     const others = this.#byProducer.get(producerId) ?? []
     let stage = others.find(({ transaction }) => transaction.producerEpoch === producerEpoch)
     if (stage === undefined) {

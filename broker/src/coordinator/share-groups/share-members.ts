@@ -91,7 +91,7 @@ export class ShareMembers {
     }
     // An invalid topic name is accepted and treated like a topic that does not exist.
     const topics = request.topics?.filter((name) => name !== '' && name.length <= TOPIC_NAME_CHARS_MAX) ?? null
-    const error = this.#refusal({ ...request, topics }, former)
+    const error = this.#checkHeartbeat({ ...request, topics }, former)
     if (error !== null) return error
     const known = memberEpoch === JOIN_EPOCH ? undefined : former
     const member: Member = {
@@ -133,7 +133,7 @@ export class ShareMembers {
     for (const [memberId, { deadlineMs }] of this.#members) if (deadlineMs <= nowMs) this.#members.delete(memberId)
   }
 
-  #refusal(request: ShareHeartbeat, former: Member | undefined): StratalogError | null {
+  #checkHeartbeat(request: ShareHeartbeat, former: Member | undefined): StratalogError | null {
     const { groupId, memberId, memberEpoch, topics, rack, clientId } = request
     if (memberEpoch !== JOIN_EPOCH && former === undefined) {
       return new StratalogError('UNKNOWN_MEMBER_ID', `member ${memberId} is not in group ${groupId}: join again`)

@@ -53,7 +53,7 @@ const PENDING_BYTES_MAX = 8 * 1024 * 1024
 /** The number of producer ids allocated at a time, for new producers and those that have exhausted their epochs. */
 const FRESH_ID_COUNT = 200
 /** The live records are rewritten when the log has grown by this multiple of their size. */
-const GROWTH_MAX = 4
+const LOG_GROWTH_FACTOR = 4
 const REWRITE_BATCH_COUNT = 500
 
 export class ActiveTransactions {
@@ -175,7 +175,7 @@ export class ActiveTransactions {
   async #maybeRewrite(): Promise<void> {
     const { shard, log, storage, logBytesMin, logger } = this.#options
     const grownBytes = storage.logBytes - this.#rewrittenBytes
-    if (this.#isRewriting || grownBytes <= Math.max(logBytesMin, GROWTH_MAX * shard.stateBytes)) return
+    if (this.#isRewriting || grownBytes <= Math.max(logBytesMin, LOG_GROWTH_FACTOR * shard.stateBytes)) return
     this.#isRewriting = true
     try {
       const beginOffset = log.logEndOffset

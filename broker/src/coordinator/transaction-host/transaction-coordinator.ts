@@ -125,15 +125,15 @@ export class TransactionCoordinator {
   }
 
   async #newProducerIds(partition: number, count: number): Promise<readonly number[]> {
-    const own = this.#spareIds.get(partition) ?? []
-    this.#spareIds.set(partition, own)
-    while (own.length < count) {
+    const partitionIds = this.#spareIds.get(partition) ?? []
+    this.#spareIds.set(partition, partitionIds)
+    while (partitionIds.length < count) {
       const { producerId } = await this.#options.newProducerId()
       const owner = partitionOfProducer(producerId, this.#partitionCount)
       const ids = this.#spareIds.get(owner) ?? []
       this.#spareIds.set(owner, ids)
       if (ids.length < SPARE_ID_COUNT_MAX) ids.push(producerId)
     }
-    return own.splice(0, count)
+    return partitionIds.splice(0, count)
   }
 }

@@ -50,12 +50,18 @@ export class Decisions {
     { transaction, outcome, participants }: Omit<EndRequest, 'principal'>,
     nowMs: number,
   ): Decision | StratalogError {
-    const { transaction: own } = producer
+    const { transaction: currentTransaction } = producer
     if (outcome === 'abort') {
-      return { records: [this.#close(producer, {})], markers: producer.abortMarkers(own.producerEpoch, participants) }
+      return {
+        records: [this.#close(producer, {})],
+        markers: producer.abortMarkers(currentTransaction.producerEpoch, participants),
+      }
     }
     if (producer.mustWaitFor(participants)) return concurrent(transaction)
-    return { records: [this.#commit(producer, participants, nowMs)], markers: markersOf(own, outcome, participants) }
+    return {
+      records: [this.#commit(producer, participants, nowMs)],
+      markers: markersOf(currentTransaction, outcome, participants),
+    }
   }
 
   #commit(producer: Producer, participants: readonly Participant[], nowMs: number): TransactionRecord {
@@ -137,8 +143,8 @@ export class Decisions {
    * The rejection comes with a no-op record, so it is sent only if this broker is still the leader and can commit that
    * record.
    */
-  refuse({ producerId }: TransactionId, refusal: StratalogError): Change<StratalogError> {
-    return { records: [this.#table.unchanged(producerId)], response: refusal, markers: [] }
+  refuse({ producerId }: TransactionId, rejection: StratalogError): Change<StratalogError> {
+    return { records: [this.#table.unchanged(producerId)], response: rejection, markers: [] }
   }
 
   /** Ends the transaction and bumps the epoch in one record, so that late requests cannot join the next transaction. */

@@ -28,7 +28,7 @@ import type {
 import type { TransactionId } from './transaction-types.ts'
 
 /** An error that is sent only after a record has confirmed this broker's leadership; see {@link Decisions.refuse}. */
-type Refusal = StratalogError
+type ConfirmedRejection = StratalogError
 
 export class RegisteredProducers {
   readonly #config: TransactionConfig
@@ -47,7 +47,7 @@ export class RegisteredProducers {
    * Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_LOAD_IN_PROGRESS; in the response
    * PRODUCER_FENCED.
    */
-  register(request: RegisterRequest, nowMs: number): Result<TransactionId | Refusal> {
+  register(request: RegisterRequest, nowMs: number): Result<TransactionId | ConfirmedRejection> {
     const { transactionalId, principal, timeoutMs, known } = request
     const error = checkRegisterRequest(request, this.#config) ?? checkProducerLimit(this.#table, 1, this.#config)
     if (error !== null) return error
@@ -74,7 +74,10 @@ export class RegisteredProducers {
    * Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier
    * commit; in the response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID.
    */
-  join({ transactionalId, transaction, participants }: AddParticipantsRequest, nowMs: number): Result<Refusal | null> {
+  join(
+    { transactionalId, transaction, participants }: AddParticipantsRequest,
+    nowMs: number,
+  ): Result<ConfirmedRejection | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const producer = this.#find(transactionalId, transaction)
@@ -96,8 +99,8 @@ export class RegisteredProducers {
   end({ transactionalId, transaction, outcome }: RegisteredEndRequest, nowMs: number): Result<EndResponse> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
-    const refuse = (refusal: Refusal): Change<EndResponse> => {
-      return { ...this.#decisions.refuse(transaction, refusal), response: { error: refusal, next: null } }
+    const refuse = (rejection: ConfirmedRejection): Change<EndResponse> => {
+      return { ...this.#decisions.refuse(transaction, rejection), response: { error: rejection, next: null } }
     }
     const producer = this.#find(transactionalId, transaction)
     if (producer instanceof StratalogError) return refuse(producer)

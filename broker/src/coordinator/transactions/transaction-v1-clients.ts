@@ -125,8 +125,10 @@ export class TransactionV1Clients {
     if (transaction.producerId !== producerId || transaction.producerEpoch !== namedEpoch) {
       // The transactional id may have had that producer id before its epochs were used up.
       const owner = this.#table.get(transaction.producerId)?.value.registration?.transactionalId
-      const isOwn = transaction.producerId === producerId || owner === transactionalId
-      return isOwn ? fencedByNewClient(transaction, transactionalId) : unknownTransaction(transaction)
+      const belongsToTransactionalId = transaction.producerId === producerId || owner === transactionalId
+      return belongsToTransactionalId
+        ? fencedByNewClient(transaction, transactionalId)
+        : unknownTransaction(transaction)
     }
     const isAbandoned = registration.alias !== null && abandonedEpoch === producerEpoch - 1
     return isAbandoned ? fenced(transaction, producerEpoch) : producer

@@ -52,13 +52,13 @@ interface Run {
 
 export class BatchMerger {
   /** Base offsets of the batches that the producer state tracks. */
-  readonly #remembered: ReadonlySet<number>
+  readonly #trackedBaseOffsets: ReadonlySet<number>
   /** Producers whose current transaction has a batch that is kept. */
-  readonly #open = new Set<number>()
+  readonly #openProducerIds = new Set<number>()
   #run: Run | null = null
 
   constructor(remembered: ReadonlySet<number>) {
-    this.#remembered = remembered
+    this.#trackedBaseOffsets = remembered
   }
 
   /**
@@ -90,17 +90,17 @@ export class BatchMerger {
   }
 
   #isRemovable(bytes: Buffer, at: number): boolean {
-    if (this.#remembered.has(baseOffsetOf(bytes, at))) return false
+    if (this.#trackedBaseOffsets.has(baseOffsetOf(bytes, at))) return false
     if (!isControl(bytes, at)) return recordCountOf(bytes, at) === 0
-    return transactionMarkerIn(bytes, at) !== null && !this.#open.has(producerIdOf(bytes, at)!)
+    return transactionMarkerIn(bytes, at) !== null && !this.#openProducerIds.has(producerIdOf(bytes, at)!)
   }
 
   /** Updates the open transactions for a transactional batch that is kept. */
   #trackTransaction(bytes: Buffer, at: number): void {
     const producerId = producerIdOf(bytes, at)
     if (producerId === null) return
-    if (isControl(bytes, at)) this.#open.delete(producerId)
-    else this.#open.add(producerId)
+    if (isControl(bytes, at)) this.#openProducerIds.delete(producerId)
+    else this.#openProducerIds.add(producerId)
   }
 }
 

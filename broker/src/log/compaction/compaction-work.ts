@@ -136,7 +136,7 @@ export class InlineCompactionEngine implements CompactionEngine {
       if (baseOffsetOf(bytes, at) >= end) break
       if (mergeEnd > 0) replace(this.#merger.add(bytes, at, mergeEnd))
       if (isControl(bytes, at)) continue
-      const batch = aborted.has(bytes, at) ? emptied(bytes, at, tally) : this.#filterBatch(request, at, tally)
+      const batch = aborted.has(bytes, at) ? withoutRecords(bytes, at, tally) : this.#filterBatch(request, at, tally)
       if (batch !== null) replace({ from: at, to: at + sizeOf(bytes, at), batch })
     }
     replace(this.#merger.finish(bytes))
@@ -194,7 +194,7 @@ export class InlineCompactionEngine implements CompactionEngine {
  * Removes all records from a batch of an aborted transaction. Returns null if the batch has no records or they cannot
  * be decoded.
  */
-function emptied(bytes: Buffer, at: number, tally: { removedCount: number }): Buffer | null {
+function withoutRecords(bytes: Buffer, at: number, tally: { removedCount: number }): Buffer | null {
   const filtered = unlessUnreadable(() => filterBatch(bytes, at, () => false))
   if (filtered === UNREADABLE || filtered === null) return null
   tally.removedCount += recordCountOf(bytes, at)

@@ -30,21 +30,21 @@ export type CompactionReply =
   | { readonly kind: 'fault'; readonly offset: number; readonly at: number; readonly reason: string }
   | { readonly kind: 'failed'; readonly message: string }
 
-const rounds = new InlineCompactionEngine()
+const engine = new InlineCompactionEngine()
 
 function handle(request: CompactionRequest): CompactionReply {
   switch (request.kind) {
     case 'begin':
-      rounds.begin(request.start)
+      engine.begin(request.start)
       return { kind: 'done' }
     case 'map':
-      return { kind: 'mapped', mapped: rounds.map(received(request.chunk)) }
+      return { kind: 'mapped', mapped: engine.map(received(request.chunk)) }
     case 'filter': {
-      const { bytes, ...filtered } = rounds.filter({ ...received(request.chunk), ...request.ends })
+      const { bytes, ...filtered } = engine.filter({ ...received(request.chunk), ...request.ends })
       return { kind: 'filtered', filtered, bytes }
     }
     case 'end':
-      rounds.end()
+      engine.end()
       return { kind: 'done' }
   }
 }
@@ -71,6 +71,6 @@ port.on('message', (request: CompactionRequest) => {
   }
   // Large buffers are transferred. Small ones are copied, because they are slices of Node's shared pool.
   const bytes = reply.kind === 'filtered' ? reply.bytes : null
-  const owns = bytes !== null && bytes.byteLength === bytes.buffer.byteLength
-  port.postMessage(reply, owns ? [bytes.buffer as ArrayBuffer] : [])
+  const ownsWholeBuffer = bytes !== null && bytes.byteLength === bytes.buffer.byteLength
+  port.postMessage(reply, ownsWholeBuffer ? [bytes.buffer as ArrayBuffer] : [])
 })

@@ -276,7 +276,7 @@ export class Compaction {
     for (;;) {
       const { done, value } = await chunks.next()
       if (done) {
-        if (value.reason !== null) await this.#fault(segment, baseOffset, value.reason)
+        if (value.reason !== null) await this.#failOnCorruption(segment, baseOffset, value.reason)
         return
       }
       this.#assertRunning()
@@ -299,7 +299,7 @@ export class Compaction {
     if (offset < this.#core.logStartOffset) return
     const epoch = this.#core.epochs.epochAt(toOffset(offset))
     const stamped = leaderEpochOf(buffer, at)
-    if (stamped !== epoch) await this.#fault(segment, offset, `leader epoch is ${stamped}, not ${epoch}`)
+    if (stamped !== epoch) await this.#failOnCorruption(segment, offset, `leader epoch is ${stamped}, not ${epoch}`)
   }
 
   /** Calls `work` with the batches from byte `at` on. */
@@ -318,7 +318,7 @@ export class Compaction {
       return await work({ bytes: buffer.subarray(at, wholeBytes), baseOffset, minEpoch: minEpoch, aborted })
     } catch (error) {
       if (!(error instanceof ChunkFault)) throw error
-      return await this.#fault(segment, error.offset, error.reason)
+      return await this.#failOnCorruption(segment, error.offset, error.reason)
     }
   }
 
@@ -326,7 +326,7 @@ export class Compaction {
    * Fails the round. First rereads the segment through the log reader, which reports the corruption to the log's
    * listener unless the error was transient.
    */
-  async #fault(segment: Segment, offset: number, reason: string): Promise<never> {
+  async #failOnCorruption(segment: Segment, offset: number, reason: string): Promise<never> {
     this.#assertRunning()
     // The corruption may begin before the position where it was detected.
     if (this.#core.segments.includes(segment)) await this.#reader.check(segment.baseOffset, toOffset(offset))

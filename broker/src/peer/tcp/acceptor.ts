@@ -117,7 +117,7 @@ export class Acceptor {
 
   #accept(socket: Socket, certificate: PeerCertificate | null, context: PeerContext): void {
     const connection = new IncomingConnection(context, socket, certificate, {
-      admit: (channel, peer) => (channel === 'request' ? null : this.#secondProcess(context, peer)),
+      admit: (channel, peer) => (channel === 'request' ? null : this.#duplicateIdRejection(context, peer)),
       onHello: ({ identity, address }, channel) => {
         if (channel === 'control') this.#listener?.onPeerSeen(identity.brokerId, address)
       },
@@ -137,12 +137,12 @@ export class Acceptor {
   }
 
   /** Rejects the peer if its id is in use by another live process that takes precedence. */
-  #secondProcess({ listener, limits }: PeerContext, candidate: PeerIdentity): Rejection | null {
+  #duplicateIdRejection({ listener, limits }: PeerContext, candidate: PeerIdentity): Rejection | null {
     const { brokerId } = candidate
     const others = this.#processesOf(brokerId, limits).filter((each) => !isSameProcess(each, candidate))
     const [other] = others
-    const isKnown = (each: PeerIdentity): boolean => listener.mayReplicate(each)
-    if (other === undefined || (isKnown(candidate) && !others.some(isKnown))) return null
+    const isRegistered = (each: PeerIdentity): boolean => listener.mayReplicate(each)
+    if (other === undefined || (isRegistered(candidate) && !others.some(isRegistered))) return null
     const reason = `two brokers have the id ${brokerId}: one with ${nameOf(other)} is connected, this one has ${nameOf(candidate)}`
     return { reason, code: 'BROKER_NOT_AVAILABLE' }
   }

@@ -22,7 +22,7 @@ export class AdaptivePingTimeout {
   readonly #limitMs: number
   #responseCount = 0
   #slowestMs = 0
-  #lastSlowestMs = 0
+  #previousPeriodSlowestMs = 0
   #periodStartMs = 0
   /** The pause that the peer has announced; 0 once it has responded to a later ping. */
   #pauseMs = 0
@@ -34,7 +34,7 @@ export class AdaptivePingTimeout {
   }
 
   get ms(): number {
-    return this.#pauseMs + this.#usualMs
+    return this.#pauseMs + this.#baseTimeoutMs
   }
 
   /** Records that the peer will pause for up to `forMs` from now. */
@@ -50,17 +50,17 @@ export class AdaptivePingTimeout {
     }
     this.#responseCount++
     if (nowMs - this.#periodStartMs >= PERIOD_MS) {
-      this.#lastSlowestMs = this.#slowestMs
+      this.#previousPeriodSlowestMs = this.#slowestMs
       this.#slowestMs = 0
       this.#periodStartMs = nowMs
     }
     this.#slowestMs = Math.max(this.#slowestMs, roundTripMs)
   }
 
-  get #usualMs(): number {
+  get #baseTimeoutMs(): number {
     const limitMs = this.#limitMs
     if (this.#responseCount < WARM_UP_RESPONSES) return limitMs
-    const slowestMs = Math.max(this.#slowestMs, this.#lastSlowestMs)
+    const slowestMs = Math.max(this.#slowestMs, this.#previousPeriodSlowestMs)
     return Math.min(limitMs, Math.max(limitMs * MIN_FRACTION, slowestMs * SLOWEST_FACTOR))
   }
 }

@@ -147,19 +147,19 @@ export class FrameConnection {
   #onRead(count: number): void {
     if (this.#readTarget === null) this.#onData(sharedReadBuffer.subarray(0, count))
     else if (this.#closeReason === null) {
-      this.#count(count)
+      this.#countReceived(count)
       this.#reader.commitRead(count)
     }
   }
 
-  #count(receivedBytes: number): void {
+  #countReceived(receivedBytes: number): void {
     this.#receivedBytes += receivedBytes
     this.#stats.bytesReceived += receivedBytes
   }
 
   #onData(chunk: Buffer): void {
     if (this.#closeReason !== null) return
-    this.#count(chunk.length)
+    this.#countReceived(chunk.length)
     const problem = this.#reader.push(chunk)
     if (problem !== null) this.destroy(problem)
   }

@@ -41,7 +41,7 @@ export class IncomingConnection {
   readonly #cancelTimeout: () => void
   #channel: ChannelKind | null = null
   #peer: PeerIdentity | null = null
-  #hasBegun = false
+  #hasReceivedFirstFrame = false
   #requestCount = 0
   #receivedBytes = 0
   #silentTicks = 0
@@ -100,8 +100,8 @@ export class IncomingConnection {
       this.#refuse(rejection, peer)
       return
     }
-    if (!this.#hasBegun) {
-      this.#hasBegun = true
+    if (!this.#hasReceivedFirstFrame) {
+      this.#hasReceivedFirstFrame = true
       this.#listener.onFirstFrame(this)
     }
     switch (frame.kind) {

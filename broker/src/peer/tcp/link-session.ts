@@ -23,9 +23,9 @@ export interface SessionListener {
  * Expected transfer times below this value do not extend the control connection's timeout. Some data always appears to
  * be in flight, because the pong that acknowledges it takes a round trip.
  */
-const BUSY_MS_MIN = 500
+const CONTROL_DELAY_MS_MIN = 500
 /** Maximum extension of the control connection's timeout. It bounds the time to detect a failure under load. */
-const BUSY_MS_MAX = 5_000
+const CONTROL_DELAY_MS_MAX = 5_000
 /**
  * Transfer rates vary, so the bulk connection's timeout is extended by this multiple of the expected transfer time, up
  * to {@link BULK_DELAY_MS_MAX}.
@@ -45,7 +45,7 @@ export class LinkSession {
   readonly #bulkQueue: SendQueue
   #state: 'connecting' | 'up' | 'down' = 'connecting'
   /** Extra delay, in ms, that bulk data in flight may add to a response. Updated at each response. */
-  #busyMs = 0
+  #controlDelayMs = 0
 
   constructor(context: PeerContext, brokerId: number, address: PeerAddress, listener: SessionListener) {
     this.#context = context
@@ -122,9 +122,9 @@ export class LinkSession {
     const { bulkTimeoutMs, pingIntervalMs } = this.#context.limits
     const { expectedMs } = this.#bulk
     if (this.#control.silentTicks === 0) {
-      this.#busyMs = expectedMs < BUSY_MS_MIN ? 0 : Math.min(expectedMs, BUSY_MS_MAX)
+      this.#controlDelayMs = expectedMs < CONTROL_DELAY_MS_MIN ? 0 : Math.min(expectedMs, CONTROL_DELAY_MS_MAX)
     }
-    this.#control.tick(Math.ceil((this.#control.pingTimeoutMs + this.#busyMs) / pingIntervalMs))
+    this.#control.tick(Math.ceil((this.#control.pingTimeoutMs + this.#controlDelayMs) / pingIntervalMs))
     const bulkMs = bulkTimeoutMs + Math.min(BULK_DELAY_MS_MAX, BULK_DELAY_FACTOR * expectedMs)
     this.#bulk.tick(Math.ceil(bulkMs / pingIntervalMs))
   }

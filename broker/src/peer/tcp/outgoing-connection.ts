@@ -117,15 +117,15 @@ export class OutgoingConnection {
   tick(ticksMax: number): void {
     if (this.#closeIfRevoked()) return
     const { receivedBytes } = this.#connection
-    const isAwaited = this.#pings.length > 0
+    const isAwaitingPong = this.#pings.length > 0
     if (receivedBytes !== this.#receivedBytes) this.#silentTicks = 0
-    else if (isAwaited) this.#silentTicks++
+    else if (isAwaitingPong) this.#silentTicks++
     this.#receivedBytes = receivedBytes
     if (this.#silentTicks >= ticksMax) {
       this.close(`it was silent for ${this.#silentTicks * this.#context.limits.pingIntervalMs} ms`)
       return
     }
-    this.#skippedPing = !this.#skippedPing && !isAwaited && this.#bytesSincePing === 0
+    this.#skippedPing = !this.#skippedPing && !isAwaitingPong && this.#bytesSincePing === 0
     if (!this.#skippedPing) this.#ping()
   }
 

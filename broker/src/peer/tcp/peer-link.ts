@@ -24,7 +24,7 @@ export class PeerLink {
   readonly #listener: LinkListener
   #addresses: readonly PeerAddress[]
   /** The address in the peer's last hello. */
-  #announced: PeerAddress | null = null
+  #announcedAddress: PeerAddress | null = null
   #address: PeerAddress
   #session: LinkSession | null = null
   #failures = 0
@@ -66,7 +66,7 @@ export class PeerLink {
   /** Dials immediately, because the peer has connected. @param address the address in its hello. */
   onPeerSeen(address: PeerAddress | null): void {
     if (address !== null && isReachable(address)) {
-      this.#announced = address
+      this.#announcedAddress = address
       if (this.#session === null) this.#address = address
     }
     this.#retryNow()
@@ -131,7 +131,7 @@ export class PeerLink {
 
   /** Addresses to try; at least one. */
   #candidates(): readonly PeerAddress[] {
-    return this.#announced === null ? this.#addresses : [...this.#addresses, this.#announced]
+    return this.#announcedAddress === null ? this.#addresses : [...this.#addresses, this.#announcedAddress]
   }
 
   #isListed(address: PeerAddress): boolean {

@@ -44,11 +44,11 @@ export interface TcpPeersOptions {
   readonly limits?: Partial<PeerLimits>
 }
 
-type Core = Omit<PeerContext, 'listener' | 'advertised'>
+type BaseContext = Omit<PeerContext, 'listener' | 'advertised'>
 
 export class TcpPeers implements PeerNetwork {
   readonly address: PeerAddress
-  readonly #core: Core
+  readonly #baseContext: BaseContext
   readonly #acceptor: Acceptor
   readonly #links = new Map<number, PeerLink>()
   readonly #aborts = new Set<() => void>()
@@ -59,8 +59,8 @@ export class TcpPeers implements PeerNetwork {
   #cancelTicks: (() => void) | null = null
   #isClosed = false
 
-  private constructor(core: Core, acceptor: Acceptor, address: PeerAddress) {
-    this.#core = core
+  private constructor(baseContext: BaseContext, acceptor: Acceptor, address: PeerAddress) {
+    this.#baseContext = baseContext
     this.#acceptor = acceptor
     this.address = address
   }
@@ -72,13 +72,13 @@ export class TcpPeers implements PeerNetwork {
     const refusals = new RejectionLog(logger)
     const acceptor = new Acceptor(limits.connectionsMax)
     const address = await acceptor.listen({ host, port })
-    const core = { identity, logger, random, clock, sockets, limits, refusals, stats: new PeerStats() }
-    return new TcpPeers(core, acceptor, address)
+    const baseContext = { identity, logger, random, clock, sockets, limits, refusals, stats: new PeerStats() }
+    return new TcpPeers(baseContext, acceptor, address)
   }
 
   begin(listener: PeerListener, advertised: PeerAddress = this.address): void {
     invariant(this.#context === null && !this.#isClosed, 'the peer network begins once')
-    const context = { ...this.#core, listener, advertised }
+    const context = { ...this.#baseContext, listener, advertised }
     this.#context = context
     this.#acceptor.begin(context, {
       dialledAs: (brokerId) => this.#links.get(brokerId)?.session?.peer ?? null,
@@ -90,11 +90,11 @@ export class TcpPeers implements PeerNetwork {
   }
 
   get stats(): Readonly<PeerStats> {
-    return this.#core.stats
+    return this.#baseContext.stats
   }
 
   setPeers(peers: ReadonlyMap<number, PeerRoute>): void {
-    const ownId = this.#core.identity().brokerId
+    const ownId = this.#baseContext.identity().brokerId
     this.#routes = new Map([...peers].filter(([brokerId]) => brokerId !== ownId))
     const context = this.#context
     if (context === null || this.#isClosed) return
@@ -142,7 +142,7 @@ export class TcpPeers implements PeerNetwork {
   }
 
   broadcast(kind: string, body: Buffer, to?: number): void {
-    invariant(body.length <= this.#core.limits.bodyBytesMax, () => `an announcement of ${body.length} bytes`)
+    invariant(body.length <= this.#baseContext.limits.bodyBytesMax, () => `an announcement of ${body.length} bytes`)
     const links = to === undefined ? this.#links.values() : [this.#links.get(to)]
     for (const link of links) link?.session?.broadcast(kind, body)
     this.#flushLater()
@@ -217,12 +217,12 @@ export class TcpPeers implements PeerNetwork {
     for (const link of this.#links.values()) link.session?.flush()
     const unsent = this.#unsent
     this.#unsent = []
-    this.#core.stats.messagesUnsent += unsent.length
+    this.#baseContext.stats.messagesUnsent += unsent.length
     for (const message of unsent) this.#context?.listener.onSendFailed(message)
   }
 
   #bodyProblem(kind: string, body: Buffer): StratalogError | null {
-    const { bodyBytesMax } = this.#core.limits
+    const { bodyBytesMax } = this.#baseContext.limits
     if (body.length <= bodyBytesMax) return null
     const text = `the body of ${kind} is ${body.length} bytes; the limit is ${bodyBytesMax}`
     return new StratalogError('MESSAGE_TOO_LARGE', text, { metadata: { limit: String(bodyBytesMax) } })

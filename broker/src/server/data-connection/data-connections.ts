@@ -22,7 +22,7 @@ interface PendingStream {
 }
 
 /** Time for the client to connect and present its ticket. */
-const TICKET_MS = 10_000
+const TICKET_TIMEOUT_MS = 10_000
 const START_BYTES = DATA_CONNECTION_START.length + DATA_TICKET_BYTES
 
 export class DataConnections implements ProtocolServer, ConnectionServer {
@@ -48,7 +48,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   expect({ isEncrypted }: ClientConnection, onSocket: (socket: Socket) => void): Buffer {
     const ticket = randomBytes(DATA_TICKET_BYTES)
     const name = ticket.toString('hex')
-    const cancel = this.clock.schedule(TICKET_MS, () => void this.#expected.delete(name))
+    const cancel = this.clock.schedule(TICKET_TIMEOUT_MS, () => void this.#expected.delete(name))
     const revoke = (): void => {
       cancel()
       this.#expected.delete(name)
@@ -58,7 +58,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   }
 
   accept(socket: Socket, connection: ClientConnection): void {
-    const cancel = this.clock.schedule(TICKET_MS, () => socket.destroy())
+    const cancel = this.clock.schedule(TICKET_TIMEOUT_MS, () => socket.destroy())
     socket.once('close', cancel)
     const readTicket = (): void => {
       const start = socket.read(START_BYTES) as Buffer | null

@@ -36,7 +36,7 @@ const BULK_BYTES = 4 * 1024 * 1024
 /** A response of this size indicates a backlog. */
 const BACKLOG_BYTES = 512 * 1024
 /** How long responses wait for the data connection. The wait is short because a proxy may block that connection. */
-const HOLD_MS = 100
+const CONNECT_WAIT_MS = 100
 /**
  * Read size limit on a fast link. It lets one read use a consumer's usual credit of 4 MiB, plus up to one batch. Larger
  * reads save no more CPU time.
@@ -49,7 +49,7 @@ const BULK_READ_BYTES = 6 * 1024 * 1024
 const FAST_LINK_MS = 250
 
 /** Control messages (ticket, `data_moves`) count as 0 bytes, because the stream handler does not account for them. */
-const NOTICE_BYTES = 0
+const CONTROL_MESSAGE_BYTES = 0
 
 export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   readonly context: RequestContext
@@ -183,7 +183,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
 
   #hold(): void {
     this.#held = []
-    this.#connections.clock.schedule(HOLD_MS, () => this.#sendHeld())
+    this.#connections.clock.schedule(CONNECT_WAIT_MS, () => this.#sendHeld())
   }
 
   #sendHeld(): void {
@@ -198,7 +198,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   #offer(): void {
     this.#hasOffered = true
     const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#moveTo(socket))
-    this.#call.write({ dataTicket }, NOTICE_BYTES)
+    this.#call.write({ dataTicket }, CONTROL_MESSAGE_BYTES)
   }
 
   #moveTo(socket: Socket): void {
@@ -206,7 +206,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
       socket.destroy()
       return
     }
-    this.#call.write({ dataMoves: true }, NOTICE_BYTES)
+    this.#call.write({ dataMoves: true }, CONTROL_MESSAGE_BYTES)
     this.#socket = socket
     const onMessage = (message: Buffer): void => this.#call.receive(message)
     readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))

@@ -21,7 +21,7 @@ type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceResponse = stratalog.v1.ProduceResponse.$Properties
 
 /** Control messages (ticket, `data_ready`) count as 0 bytes, because the stream handler does not account for them. */
-const NOTICE_BYTES = 0
+const CONTROL_MESSAGE_BYTES = 0
 
 export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> {
   readonly context: RequestContext
@@ -104,7 +104,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   #offer(): void {
     this.#hasOffered = true
     const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#attachSocket(socket))
-    this.#call.write({ dataTicket }, NOTICE_BYTES)
+    this.#call.write({ dataTicket }, CONTROL_MESSAGE_BYTES)
   }
 
   #attachSocket(socket: Socket): void {
@@ -119,7 +119,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     }
     readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
     socket.once('close', () => this.#deliverWaiting())
-    this.#call.write({ dataReady: true }, NOTICE_BYTES)
+    this.#call.write({ dataReady: true }, CONTROL_MESSAGE_BYTES)
   }
 
   #move(): void {

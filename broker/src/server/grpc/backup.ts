@@ -13,7 +13,7 @@ import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
 /** Large enough for the 200,000 open jobs of a partition. */
-const GROUP_STATE: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1000, depth: 2 }
+const GROUP_STATE_LIMITS: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1000, depth: 2 }
 
 /** @param messageBytesMax also limits the size of a delayed job. */
 export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMax: number): void {
@@ -30,7 +30,7 @@ export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMa
       await backup.importGroupState(context, groupImportOf(request))
       return {}
     },
-    GROUP_STATE,
+    GROUP_STATE_LIMITS,
   )
   server.unary(BackupService.exportDelayedJobs, async ({ queue, afterId }, context) => {
     return jobPageMessage(await whileAuthorized(context, backup.exportDelayedJobs(context, { queue, afterId })))

@@ -118,8 +118,8 @@ export class CallAuthenticator {
   }
 
   #admittedSession(path: string, context: CallContext, metadata: Metadata): Session | Promise<Session> {
-    const refusal = this.#logins.staleGate.admit(context, path)
-    return refusal === null ? this.#sessionOf(context, metadata) : Promise.reject(refusal)
+    const staleError = this.#logins.staleGate.admit(context, path)
+    return staleError === null ? this.#sessionOf(context, metadata) : Promise.reject(staleError)
   }
 
   #sessionOf(context: CallContext, metadata: Metadata): Session | Promise<Session> {

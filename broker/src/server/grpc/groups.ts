@@ -18,7 +18,7 @@ import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
 /** Large enough for the offsets and names of large groups. */
-const GROUP_REQUEST: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 200_000, depth: 2 }
+const GROUP_REQUEST_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 200_000, depth: 2 }
 
 /**
  * The casts are needed because the generated types mark nested fields as optional, although decoded messages have all
@@ -29,7 +29,7 @@ export function bindGroups(server: GrpcServer, groups: GroupApi, configs: Config
   server.unary(
     GroupsService.heartbeat,
     (request, context) => whileAuthorized(context, groups.heartbeat(context, heartbeatOf(request))),
-    GROUP_REQUEST,
+    GROUP_REQUEST_LIMITS,
   )
   server.unary(
     GroupsService.commitOffsets,
@@ -37,7 +37,7 @@ export function bindGroups(server: GrpcServer, groups: GroupApi, configs: Config
       const results = await groups.commitOffsets(context, groupCommitOf(request))
       return { offsets: results.map(offsetMessage) }
     },
-    GROUP_REQUEST,
+    GROUP_REQUEST_LIMITS,
   )
   server.unary(
     GroupsService.commitGroups,
@@ -50,7 +50,7 @@ export function bindGroups(server: GrpcServer, groups: GroupApi, configs: Config
         }),
       }
     },
-    GROUP_REQUEST,
+    GROUP_REQUEST_LIMITS,
   )
   server.unary(
     GroupsService.fetchOffsets,
@@ -59,7 +59,7 @@ export function bindGroups(server: GrpcServer, groups: GroupApi, configs: Config
       const fetching = groups.fetchOffsets(context, request.groupId, memberOf(request), partitions)
       return { offsets: (await whileAuthorized(context, fetching)).map(offsetMessage) }
     },
-    GROUP_REQUEST,
+    GROUP_REQUEST_LIMITS,
   )
   server.unary(
     GroupsService.deleteOffsets,
@@ -67,7 +67,7 @@ export function bindGroups(server: GrpcServer, groups: GroupApi, configs: Config
       const results = await groups.deleteOffsets(context, groupId, partitions as TopicPartitions[])
       return { offsets: results.map(offsetMessage) }
     },
-    GROUP_REQUEST,
+    GROUP_REQUEST_LIMITS,
   )
   server.unary(
     GroupsService.resetOffsets,
@@ -77,7 +77,7 @@ export function bindGroups(server: GrpcServer, groups: GroupApi, configs: Config
       const results = await groups.resetOffsets(context, { groupId, partitions, to: targetOf(request), dryRun })
       return { resets: results.map(({ error, ...rest }) => ({ ...rest, error: error && toErrorDetail(error) })) }
     },
-    GROUP_REQUEST,
+    GROUP_REQUEST_LIMITS,
   )
   server.unary(GroupsService.deleteGroup, async ({ groupId }, context) => {
     await groups.delete(context, groupId)

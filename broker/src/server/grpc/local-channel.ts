@@ -208,8 +208,8 @@ function tooLarge(bytes: number, bytesMax: number): string {
  *
  * One extra byte is allocated, because a frame that fills its buffer exactly would have that buffer freed by producers.
  */
-function copyOf(serialised: Pick<Buffer, 'length' | 'copy'>): Buffer {
-  const bytes = Buffer.allocUnsafe(serialised.length + 1).subarray(0, serialised.length)
-  serialised.copy(bytes)
+function copyOf(serialized: Pick<Buffer, 'length' | 'copy'>): Buffer {
+  const bytes = Buffer.allocUnsafe(serialized.length + 1).subarray(0, serialized.length)
+  serialized.copy(bytes)
   return bytes
 }

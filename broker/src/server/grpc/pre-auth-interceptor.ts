@@ -23,7 +23,7 @@ export interface PreAuthInterceptorOptions {
 
 type Call = Parameters<ServerInterceptor>[1]
 
-const OPEN_REQUEST_BYTES_MAX = 4096
+const PUBLIC_REQUEST_BYTES_MAX = 4096
 
 export function preAuthInterceptor({
   logins,
@@ -32,7 +32,7 @@ export function preAuthInterceptor({
 }: PreAuthInterceptorOptions): ServerInterceptor {
   return ({ path, requestStream }, call) => {
     const connection = connectionOf(call.getConnectionInfo())
-    if (connection.newcomer !== null && isPublicMethod(path)) limitRequests(call, OPEN_REQUEST_BYTES_MAX)
+    if (connection.newcomer !== null && isPublicMethod(path)) limitRequests(call, PUBLIC_REQUEST_BYTES_MAX)
     else if (connection.newcomer !== null && !requestStream) {
       const guarded: ServerInterceptingCall = new ServerInterceptingCall(call, {
         start: (next) => next({ onReceiveMetadata }),
@@ -43,12 +43,12 @@ export function preAuthInterceptor({
           { metadata, getDeadline: () => call.getDeadline() },
           () => undefined,
         )
-        const refuse = (error: unknown): void => {
+        const reject = (error: unknown): void => {
           guarded.sendStatus(statusOf(errorForClient(connection, toClientError(error, path))))
         }
         const login = logins.authenticate(path, context, metadata)
         if (login === null) pass(metadata)
-        else login.then(() => pass(metadata), refuse)
+        else login.then(() => pass(metadata), reject)
       }
       return guarded
     }

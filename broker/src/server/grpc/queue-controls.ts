@@ -7,7 +7,7 @@ import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
 /** These limits are well above those on bindings, so that clients get the binding error, which names the field. */
-const BINDINGS: RequestLimits = { bytesMax: 256 * 1024, fieldCountMax: 10_000, depth: 2 }
+const ALTER_QUEUE_LIMITS: RequestLimits = { bytesMax: 256 * 1024, fieldCountMax: 10_000, depth: 2 }
 
 export function bindQueueControls(server: GrpcServer, { controls, list }: QueueAdminServices): void {
   server.unary(QueueAdminService.listQueues, async (_, context) => {
@@ -20,7 +20,7 @@ export function bindQueueControls(server: GrpcServer, { controls, list }: QueueA
       const altered = await controls.alter(context, request.queue, request.group, controlsChangeOf(request))
       return { controls: controlsMessage(altered) }
     },
-    BINDINGS,
+    ALTER_QUEUE_LIMITS,
   )
 }
 

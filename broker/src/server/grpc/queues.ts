@@ -12,7 +12,7 @@ import { sizeOf } from './work-outbox.ts'
 import { WorkStreamHandler } from './work-stream-handler.ts'
 
 /** Large enough for the results of thousands of jobs. */
-const RESULTS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 2 }
+const JOB_BATCH_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 2 }
 
 /** @param assertServing throws SHUTTING_DOWN while the broker stops. */
 export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: () => void): void {
@@ -22,7 +22,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
       assertServing()
       new WorkStreamHandler(call, queues, (error) => server.toClientError(error, QueuesService.work.path))
     },
-    RESULTS,
+    JOB_BATCH_LIMITS,
   )
   server.unary(QueuesService.createQueue, async (request, context) => {
     return await queues.topics.create(context, request)
@@ -37,7 +37,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     async ({ queue, group, results }, context) => {
       return { refusals: refusalMessages(await queues.settle(context, queue, group, results.map(jobResultOf))) }
     },
-    RESULTS,
+    JOB_BATCH_LIMITS,
   )
   server.unary(
     QueuesService.delayJobs,
@@ -47,7 +47,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
       const { ids, isPending } = await queues.delay(context, queue, delayed, requestId)
       return { ids: [...ids], pending: isPending }
     },
-    RESULTS,
+    JOB_BATCH_LIMITS,
   )
   server.unary(QueuesService.cancelJob, async ({ queue, id }, context) => {
     return { cancelled: await queues.cancel(context, queue, id) }

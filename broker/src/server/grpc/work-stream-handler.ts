@@ -11,7 +11,7 @@ type WorkRequest = stratalog.v1.WorkRequest
 type WorkResponse = stratalog.v1.WorkResponse.$Properties
 
 /** Maximum capacity that one worker can announce, in jobs. */
-const WANT_MAX = 10_000
+const CREDIT_MAX = 10_000
 const DELIVERY_BYTES = 40
 
 export class WorkStreamHandler {
@@ -21,7 +21,7 @@ export class WorkStreamHandler {
   /** Null until the queue is open. */
   #session: WorkSession | null = null
   #earlyRequests: WorkRequest[] | null = null
-  #wantCount = 0
+  #creditCount = 0
   #isRevoked = false
   /** Cancel functions of the pending takes (one-time requests for jobs), by id. */
   readonly #takes = new Map<number, () => void>()
@@ -85,7 +85,7 @@ export class WorkStreamHandler {
   }
 
   #deliver(deliveries: readonly Delivery[], isAhead: boolean): void {
-    this.#wantCount -= deliveries.length
+    this.#creditCount -= deliveries.length
     this.#outbox.addJobs(deliveries, isAhead)
   }
 
@@ -94,20 +94,21 @@ export class WorkStreamHandler {
     if (results.length > 0) this.#settle(results.map(jobResultOf), queue)
     if (extend) queue.extendAll(worker)
     if (want + wantAhead > 0) {
-      this.#wantCount += want + wantAhead
-      if (this.#wantCount > WANT_MAX) {
-        throw invalidField('want', `the worker requested ${this.#wantCount} jobs; the limit is ${WANT_MAX}`)
+      this.#creditCount += want + wantAhead
+      if (this.#creditCount > CREDIT_MAX) {
+        throw invalidField('want', `the worker requested ${this.#creditCount} jobs; the limit is ${CREDIT_MAX}`)
       }
       queue.want(worker, want, wantAhead)
     }
     for (const take of takes) {
-      if (this.#takes.size >= WANT_MAX) throw invalidField('takes', `${WANT_MAX} takes are open, which is the limit`)
+      if (this.#takes.size >= CREDIT_MAX)
+        throw invalidField('takes', `${CREDIT_MAX} takes are open, which is the limit`)
       this.#take(take as stratalog.v1.JobTake, { queue, worker })
     }
     for (const id of cancelledTakes) this.#takes.get(id)?.()
     if (stop) {
       queue.stop(worker)
-      this.#wantCount = 0
+      this.#creditCount = 0
       this.#outbox.sendNow({ idle: true }, 0)
     }
   }

@@ -20,7 +20,7 @@ export interface BrowserRules {
 }
 
 /** The console sends this as `x-requested-with`. */
-const CONSOLE = 'stratalog-console'
+const CONSOLE_REQUESTED_WITH = 'stratalog-console'
 /** Matches browsers by their engine name. Programs such as PowerShell also send `Mozilla/`, but name no engine. */
 const BROWSER_AGENT = /^Mozilla\/.*\b(?:AppleWebKit|Gecko)\//
 
@@ -33,7 +33,7 @@ const BROWSER_AGENT = /^Mozilla\/.*\b(?:AppleWebKit|Gecko)\//
  */
 export function isFromBrowser({ method, headers }: Pick<IncomingMessage, 'method' | 'headers'>): boolean {
   if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true
-  if (headers['x-requested-with'] === CONSOLE) return true
+  if (headers['x-requested-with'] === CONSOLE_REQUESTED_WITH) return true
   return (method === 'GET' || method === 'HEAD') && BROWSER_AGENT.test(headers['user-agent'] ?? '')
 }
 

@@ -63,8 +63,8 @@ export class CallPipeline {
   async begin(call: HttpCall, { id, isOpen }: { readonly id: string; readonly isOpen: boolean }): Promise<void> {
     const { metrics, settings, services } = this.#options
     call.meter = metrics.calls.of('http', id)
-    const refusal = isOpen ? null : services.login.staleGate.admit(call, id)
-    if (refusal !== null) throw refusal
+    const staleError = isOpen ? null : services.login.staleGate.admit(call, id)
+    if (staleError !== null) throw staleError
     if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics)) await this.logins.authenticateIfPresent(call)
     else await this.logins.identify(call)
   }

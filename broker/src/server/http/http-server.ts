@@ -18,7 +18,7 @@ import { HEADER_BYTES_MAX, rejectMalformed } from './malformed-requests.ts'
 import { Probes } from './probes.ts'
 import { serveUpgrades } from './upgrades.ts'
 
-const HEADERS_MS = 10_000
+const HEADERS_TIMEOUT_MS = 10_000
 const HEADERS_CHECK_MS = 2_000
 
 export class HttpServer {
@@ -41,7 +41,7 @@ export class HttpServer {
     this.#server = createServer(
       {
         maxHeaderSize: HEADER_BYTES_MAX,
-        headersTimeout: HEADERS_MS,
+        headersTimeout: HEADERS_TIMEOUT_MS,
         connectionsCheckingInterval: HEADERS_CHECK_MS,
         keepAliveTimeout: settings.idleMs,
       },

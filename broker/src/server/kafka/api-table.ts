@@ -31,8 +31,8 @@ export class ApiTable {
   unsupportedVersionResponse({ apiKey, correlationId }: RequestHeader): Uint8Array[] | null {
     const handler = this.#handlers.get(apiKey)
     if (apiKey !== ApiVersions.key || handler === undefined) return null
-    const refused = { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, apiKeys: [keyOf(apiKey, handler.versions)] }
-    return encodeResponse(ApiVersions, 0, correlationId, refused)
+    const errorResponse = { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, apiKeys: [keyOf(apiKey, handler.versions)] }
+    return encodeResponse(ApiVersions, 0, correlationId, errorResponse)
   }
 }
 

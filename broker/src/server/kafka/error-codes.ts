@@ -43,7 +43,7 @@ const KNOWN_TO_SHARE_CONSUMERS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.KAFKA_STORAGE_ERROR,
   KAFKA_ERRORS.UNKNOWN_TOPIC_ID,
 ])
-const OWN_CODES_MIN = 1000
+const STRATALOG_CODES_MIN = 1000
 /** At three bytes per character, a message of this length fits into a Kafka protocol string. */
 const MESSAGE_CHARS_MAX = 10_000
 
@@ -55,7 +55,7 @@ export function errorMessageOf(error: unknown): string {
 export function kafkaErrorCode(error: unknown): number {
   if (!isStratalogError(error)) return KAFKA_ERRORS.UNKNOWN_SERVER_ERROR
   const { code } = ERRORS[error.code]
-  return code < OWN_CODES_MIN ? code : KAFKA_ERRORS[TRANSLATED[error.code] ?? 'UNKNOWN_SERVER_ERROR']
+  return code < STRATALOG_CODES_MIN ? code : KAFKA_ERRORS[TRANSLATED[error.code] ?? 'UNKNOWN_SERVER_ERROR']
 }
 
 /**

@@ -50,8 +50,8 @@ export async function orAuthorizationError<Result>(
 
 /** Returns the top-level error fields if an item failed with CLUSTER_AUTHORIZATION_FAILED; otherwise no fields. */
 export function topLevelError(items: readonly { readonly error: StratalogError | null }[]): Partial<ErrorFields> {
-  const refused = items.find(({ error }) => isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED'))
-  return refused === undefined ? {} : errorFields(refused.error!)
+  const denied = items.find(({ error }) => isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED'))
+  return denied === undefined ? {} : errorFields(denied.error!)
 }
 
 /** The error fields of a successful item in an admin response. */

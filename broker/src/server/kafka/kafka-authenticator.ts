@@ -123,13 +123,13 @@ export class KafkaAuthenticator {
 
   /** Call before starting each request. @returns the reason to close the connection instead, or null. */
   refusalOf(apiKey: number, clientId: string): string | null {
-    const refusal = this.authorization.revocation?.message ?? this.#state.refusalOf(apiKey)
+    const rejectionReason = this.authorization.revocation?.message ?? this.#state.refusalOf(apiKey)
     const { logins, connection } = this.#options
     connection.hasNoLogin = this.#state.isServing && this.#state.session?.mechanism === null
-    if (refusal === NOT_AUTHENTICATED) {
+    if (rejectionReason === NOT_AUTHENTICATED) {
       logins.refused({ connection, clientId }, { protocol: 'Kafka', reason: MISSING_SASL })
     }
-    return refusal
+    return rejectionReason
   }
 
   async handshake(
@@ -177,8 +177,8 @@ export class KafkaAuthenticator {
     invariant(exchange !== null && mechanism !== null, 'a login begins with a handshake')
     this.#isBusy = true
     try {
-      const refusal = this.#state.mechanismChangeError
-      if (refusal !== null) throw new AuthenticationError(refusal)
+      const rejectionReason = this.#state.mechanismChangeError
+      if (rejectionReason !== null) throw new AuthenticationError(rejectionReason)
       const { response, login } = await exchange.next(message)
       return { response, sessionLifetimeMs: login === null ? 0 : this.#admit(login) }
     } catch (error) {
@@ -194,8 +194,8 @@ export class KafkaAuthenticator {
   #admit(login: Login): number {
     const { logins, connection } = this.#options
     const session = logins.admitted({ connection, clientId: this.#clientId }, login)
-    const refusal = this.#state.authenticated(session)
-    if (refusal !== null) throw new AuthenticationError(refusal)
+    const rejectionReason = this.#state.authenticated(session)
+    if (rejectionReason !== null) throw new AuthenticationError(rejectionReason)
     this.#session = session
     this.#exchange = null
     this.#expectsRawSaslToken = false

@@ -224,28 +224,29 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     if (this.#isDraining) return
     this.#idlePeriods = 0
     const problem = this.#reader.push(chunk)
-    if (problem !== null) this.#refuse(problem)
+    if (problem !== null) this.#closeAfterResponses(problem)
     this.#advance()
   }
 
   #onRequest(bytes: Buffer): boolean {
     if (this.#isPreAuth && this.#queue.length >= PRE_AUTH_REQUESTS_MAX)
-      return this.#refuse('too many pre-auth requests')
+      return this.#closeAfterResponses('too many pre-auth requests')
     if (this.#login.expectsRawSaslToken) return this.#onRawSaslToken(bytes)
     const reader = new KafkaReader(bytes, 0, ITEMS_MAX)
     let header: RequestHeader
     try {
       header = readRequestHeader(reader)
     } catch (error) {
-      return this.#refuse(messageOf(error))
+      return this.#closeAfterResponses(messageOf(error))
     }
     const { apis } = this.#options
     const handler = apis.find(header)
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, header)
     if (handler === null) {
-      const refusal = apis.unsupportedVersionResponse(header)
-      if (refusal === null) return this.#refuse(`API ${header.apiKey} is not served in version ${header.apiVersion}`)
-      request.outcome = refusal
+      const errorResponse = apis.unsupportedVersionResponse(header)
+      if (errorResponse === null)
+        return this.#closeAfterResponses(`API ${header.apiKey} is not served in version ${header.apiVersion}`)
+      request.outcome = errorResponse
     } else {
       request.unread = { handler, reader, bytes: bytes.length }
     }
@@ -255,7 +256,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
 
   /** Handles a SASL message without a header, as the oldest clients send it. */
   #onRawSaslToken(bytes: Buffer): boolean {
-    if (this.#login.isBusy) return this.#refuse('a SASL message before the response to the previous one')
+    if (this.#login.isBusy) return this.#closeAfterResponses('a SASL message before the response to the previous one')
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
     const complete = (outcome: RequestOutcome): void => {
       request.outcome = outcome
@@ -269,7 +270,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   }
 
   /** Closes the connection after the responses to earlier requests. */
-  #refuse(closeReason: string, isExpected = false): false {
+  #closeAfterResponses(closeReason: string, isExpected = false): false {
     this.#stopReading()
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
     request.outcome = { closeReason, isExpected }
@@ -282,7 +283,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
    * client learns the reason when it authenticates again.
    */
   #onRevoked(reason: string): void {
-    if (!this.#isDraining) this.#refuse(reason, true)
+    if (!this.#isDraining) this.#closeAfterResponses(reason, true)
   }
 
   #stopReading(): void {

@@ -7,7 +7,7 @@
  */
 import type { Clock } from '../../runtime/clock.ts'
 
-const SESSION_SHARE = 1 / 3
+const MAX_PAUSE_FRACTION = 1 / 3
 /** Assumed when the session timeout is unknown: the shortest that Kafka group members commonly use. */
 const UNKNOWN_SESSION_MS = 6_000
 
@@ -52,7 +52,7 @@ export class QuotaPause {
       return 0
     }
     this.#startMs ??= nowMs
-    const endMs = Math.min(this.#dueMs, this.#startMs + this.#sessionTimeoutMs * SESSION_SHARE)
+    const endMs = Math.min(this.#dueMs, this.#startMs + this.#sessionTimeoutMs * MAX_PAUSE_FRACTION)
     const reportedMs = Math.max(0, Math.ceil(endMs - nowMs))
     if (endMs !== this.#endMs) {
       this.#endMs = endMs

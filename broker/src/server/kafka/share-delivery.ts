@@ -208,9 +208,9 @@ export class ShareDelivery {
     const topics = new Map<string, ReadableTopic>()
     for (const { topicId, partition } of this.#session.partitions()) {
       const name = topicNames.of(this.#context, 'read', topicId)
-      const refusal = isStratalogError(name) ? name : shares.refusalOf({ name, topicId }, partition)
-      if (refusal !== null) {
-        this.#sink.refuse({ topicId, partition }, refusal)
+      const partitionError = isStratalogError(name) ? name : shares.refusalOf({ name, topicId }, partition)
+      if (partitionError !== null) {
+        this.#sink.refuse({ topicId, partition }, partitionError)
         continue
       }
       const topic = topics.get(topicId) ?? { name: name as string, topicId, partitions: [] }

@@ -15,7 +15,7 @@ import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { RateLimitedWarnings } from '../../runtime/rate-limited-warnings.ts'
 import { StartupError } from '../../runtime/startup-error.ts'
-import type { ConnectionFigures } from '../../service/metrics/client-readings.ts'
+import type { ConnectionStatistics } from '../../service/metrics/client-readings.ts'
 import {
   type ClientConnection,
   defaultListener,
@@ -62,7 +62,7 @@ export const SILENCE_MS = 90_000
  */
 const BACKLOG = 4096
 /** Number of checks of each connection per silence timeout. */
-const CHECKS = 9
+const CHECKS_PER_TIMEOUT = 9
 /** Number of checks within which a client's protocol must be identified, including any TLS handshake. */
 const UNIDENTIFIED_CHECKS = 3
 
@@ -93,7 +93,10 @@ export class ClientPort {
     this.#tls = tls
     this.#handshakes = tls === null ? null : this.#newHandshakes(tls)
     this.#counts = new ConnectionCounts(limits, logger)
-    this.#timer = setInterval(() => this.#closeUnresponsive(), (limits.silenceMs ?? SILENCE_MS) / CHECKS).unref()
+    this.#timer = setInterval(
+      () => this.#closeUnresponsive(),
+      (limits.silenceMs ?? SILENCE_MS) / CHECKS_PER_TIMEOUT,
+    ).unref()
   }
 
   /** Number of open connections. */
@@ -107,7 +110,7 @@ export class ClientPort {
   }
 
   /** Connection counts for the metrics. */
-  get figures(): ConnectionFigures {
+  get figures(): ConnectionStatistics {
     const counts = new Map(Array.from(this.#servers.keys(), (protocol) => [protocol as string, 0]))
     for (const { protocol } of this.#connections.values()) {
       if (protocol !== null) counts.set(protocol, (counts.get(protocol) ?? 0) + 1)
@@ -314,7 +317,7 @@ export class ClientPort {
     if (!this.#isAdmitting) return
     for (const connection of this.#connections.values()) {
       const isLate = this.#unidentified.has(connection) && ++connection.unidentifiedChecks > UNIDENTIFIED_CHECKS
-      if (!isLate && (!connection.hasLivenessCheck || connection.checkActivity() <= CHECKS)) continue
+      if (!isLate && (!connection.hasLivenessCheck || connection.checkActivity() <= CHECKS_PER_TIMEOUT)) continue
       this.#logger.debug({ peer: connection.clientAddress }, 'closed the connection of an unresponsive client')
       connection.destroy()
     }

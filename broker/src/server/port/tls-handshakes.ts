@@ -95,28 +95,28 @@ export class TlsHandshakes {
   #onSecure(socket: TLSSocket): void {
     socket.on('error', () => socket.destroy())
     const certificate = this.#tls.clientCertificates === 'none' ? undefined : socket.getPeerX509Certificate()
-    const refuse = (reason: string): void => {
+    const reject = (reason: string): void => {
       this.#listener.onRefused(peerOf(socket), reason)
       socket.destroy()
     }
     // Node also returns a certificate that failed verification, so `authorized` must be checked.
     if (certificate !== undefined && !socket.authorized) {
-      refuse(`its certificate is not accepted: ${socket.authorizationError}`)
+      reject(`its certificate is not accepted: ${socket.authorizationError}`)
       return
     }
     if (certificate === undefined && this.#tls.clientCertificates === 'required') {
-      refuse('it has no certificate, and tls.client.certificates = required')
+      reject('it has no certificate, and tls.client.certificates = required')
       return
     }
     // A resumed session has the certificate of its first handshake, so it is checked here too.
     const identity = certificate === undefined ? null : identityOf(certificate)
     if (identity !== null && this.#tls.revoked?.has(identity)) {
-      refuse(`its certificate is revoked (serial number ${identity.serial})`)
+      reject(`its certificate is revoked (serial number ${identity.serial})`)
       return
     }
     const principal = certificate === undefined ? null : this.#tls.principalOf(certificate.raw)
     if (certificate !== undefined && principal === null) {
-      refuse('no rule of ssl.principal.mapping.rules matches the name in its certificate')
+      reject('no rule of ssl.principal.mapping.rules matches the name in its certificate')
       return
     }
     if (certificate !== undefined) this.#trusted.add(socket, certificate)

@@ -13,7 +13,7 @@ import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import { isFinishedEarly } from '../../coordinator/queues/stored-job.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
@@ -130,7 +130,7 @@ export class BackupApi {
     checkRange('length of import_id', importId.length, IMPORT_ID_CHARS_MAX, 1)
     checkRange('first_index', firstIndex)
     checkRange('number of jobs', jobs.length, PAGE_JOBS_MAX)
-    if (isInternalTopic(queue)) throw internalTopic(queue)
+    if (isInternalTopic(queue)) throw internalTopicError(queue)
     for (const job of jobs) checkJob(job)
     await quotas.admitWrite(context, () => sizeOf(jobs))
     // The topic may have been re-created through another broker a moment ago.
@@ -168,7 +168,7 @@ export class BackupApi {
    */
   #authorized(context: RequestContext, all: readonly GroupStateEntry[], denied: Set<string>): GroupStateEntry[] {
     const { access, image } = this.#options
-    const listsAllGroups = access.allows(context, 'describe', 'cluster', CLUSTER)
+    const mayListAllGroups = access.allows(context, 'describe', 'cluster', CLUSTER)
     return all.filter(({ groupId, state }) => {
       if ('topicId' in state) {
         const topic = image().topicsById.get(state.topicId)
@@ -177,7 +177,7 @@ export class BackupApi {
       const isDescribable = access.allows(context, 'describe', 'group', groupId)
       const isAllowed =
         state.kind === 'settings' ? access.allows(context, 'describe-configs', 'group', groupId) : isDescribable
-      if (!isAllowed && (listsAllGroups || isDescribable)) denied.add(groupId)
+      if (!isAllowed && (mayListAllGroups || isDescribable)) denied.add(groupId)
       return isAllowed
     })
   }

@@ -11,7 +11,7 @@ import type {
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { ControllerClient, FeatureLevelChange } from '../../controller/controller-client.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { DeletionOutcome } from '../../partition/record-deletion.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
@@ -71,7 +71,7 @@ export interface BrokerDescription extends BrokerStatus {
 }
 
 /** The time at which each unreachable broker was lost, and the number of replicas assigned to each broker. */
-interface BrokerFacts {
+interface BrokerLossesAndAssignments {
   readonly lostAtMs: ReadonlyMap<number, number>
   readonly assignedCounts: ReadonlyMap<number, number>
 }
@@ -185,7 +185,7 @@ export class ClusterApi {
       cluster.partitionStatuses(),
       mayDescribe ? this.#health.refreshGroups() : null,
     ])
-    const facts = this.#brokerFacts(brokers)
+    const facts = this.#lossesAndAssignments(brokers)
     const { clusterId, metadataOffset, featureLevel } = controller().image
     return {
       clusterId: clusterId ?? '',
@@ -286,7 +286,7 @@ export class ClusterApi {
       const text = `before_offset is ${beforeOffset}; it must be an offset, or -1 for all committed records`
       throw invalidField('before_offset', text)
     }
-    if (isInternalTopic(topic)) throw internalTopic(topic)
+    if (isInternalTopic(topic)) throw internalTopicError(topic)
     const { topicId } = await this.#options.lookup.partition(topic, partition)
     if (expectedId.length > 0 && Buffer.from(expectedId).toString('hex') !== topicId) {
       throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} now has a different id`, { topic, partition })
@@ -332,10 +332,10 @@ export class ClusterApi {
   async #describeBroker(context: RequestContext, brokerId: number): Promise<BrokerDescription | null> {
     const statuses = await this.#options.cluster.brokerStatuses()
     const status = statuses.find((broker) => broker.brokerId === brokerId)
-    return status === undefined ? null : this.#withEndpoint(context, status, this.#brokerFacts(statuses))
+    return status === undefined ? null : this.#withEndpoint(context, status, this.#lossesAndAssignments(statuses))
   }
 
-  #brokerFacts(brokers: readonly BrokerStatus[]): BrokerFacts {
+  #lossesAndAssignments(brokers: readonly BrokerStatus[]): BrokerLossesAndAssignments {
     const assignedCounts = new Map<number, number>()
     for (const { partitions } of this.#options.controller().image.topicsByName.values()) {
       for (const { brokerId } of partitions.flatMap(({ replicas }) => replicas)) {
@@ -345,7 +345,7 @@ export class ClusterApi {
     return { lostAtMs: lossTimes(brokers), assignedCounts }
   }
 
-  #withEndpoint(context: RequestContext, status: BrokerStatus, facts: BrokerFacts): BrokerDescription {
+  #withEndpoint(context: RequestContext, status: BrokerStatus, facts: BrokerLossesAndAssignments): BrokerDescription {
     const { brokerId, isUp } = status
     return {
       ...status,

@@ -300,12 +300,12 @@ export class ConfigApi {
   }
 }
 
-type PresentValue = Pick<DescribedSetting, 'type' | 'value'>
+type CurrentValue = Pick<DescribedSetting, 'type' | 'value'>
 
-/** Errors: INVALID_REQUEST, INVALID_CONFIG. @param presentOf returns undefined for an unknown key. */
+/** Errors: INVALID_REQUEST, INVALID_CONFIG. @param currentValueOf returns undefined for an unknown key. */
 function settingsChange(
   changes: readonly ConfigChange[],
-  presentOf: (key: string) => PresentValue | undefined,
+  currentValueOf: (key: string) => CurrentValue | undefined,
 ): SettingsChange {
   // As in Kafka, a malformed request is reported before an invalid value.
   const keys = new Set<string>()
@@ -316,7 +316,7 @@ function settingsChange(
   }
   const values = new Map<string, string | null>()
   for (const change of changes) {
-    values.set(change.key, change.operation === 'unset' ? null : newValue(change, presentOf(change.key)))
+    values.set(change.key, change.operation === 'unset' ? null : newValue(change, currentValueOf(change.key)))
   }
   const set = [...values].filter((entry): entry is [string, string] => entry[1] !== null)
   return { set: Object.fromEntries(set), unset: [...values.keys()].filter((key) => values.get(key) === null) }
@@ -327,7 +327,7 @@ function inheritedValue({ origins }: DescribedSetting): string | null {
   return origins.find(({ source }) => source !== 'dynamic-broker')?.value ?? null
 }
 
-function newValue({ key, operation, value }: ConfigChange, present: PresentValue | undefined): string {
+function newValue({ key, operation, value }: ConfigChange, present: CurrentValue | undefined): string {
   if (value === null) throw missingValue(key)
   if (operation === 'set' || present === undefined) return value
   if (present.type !== 'list') {

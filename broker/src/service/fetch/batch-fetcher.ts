@@ -71,7 +71,7 @@ export const MEMORY_WAIT_MS_MIN = 100
 export class BatchFetcher {
   readonly #options: BatchFetcherOptions
   readonly #pool: BufferPool
-  readonly #waits = new Set<Wait>()
+  readonly #waits = new Set<FetchWait>()
   #isEnding = false
 
   constructor(options: BatchFetcherOptions) {
@@ -98,7 +98,7 @@ export class BatchFetcher {
     const reads = queries.map(open)
     const isEmpty = reads.length === 0 && idle === undefined
     for (const read of reads) if (read.needsCheck) await read.check()
-    let wait: Wait | null = null
+    let wait: FetchWait | null = null
     let bytes = 0
     for (;;) {
       for (const read of idle?.takeDue().map(open) ?? []) {
@@ -118,7 +118,7 @@ export class BatchFetcher {
       if (!needsMemory && reads.some(({ isOver }) => isOver)) break
       if (wait === null) {
         const waitMs = needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs
-        wait = new Wait(clock, waitMs, signal, interruption)
+        wait = new FetchWait(clock, waitMs, signal, interruption)
         for (const read of reads) wait.watch(read)
         if (idle !== undefined) wait.watchIdle(idle)
         this.#waits.add(wait)
@@ -194,7 +194,7 @@ export class BatchFetcher {
 }
 
 /** The wait of one request, bounded by the client's maximum wait time. */
-class Wait {
+class FetchWait {
   readonly #stops: Array<() => void>
   #wake: (() => void) | null = null
   #hasChange = false

@@ -23,7 +23,7 @@ import {
 import { RECORD_COPIES, reserve } from '../plain-records/response-memory.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import { LiveRecords, type LiveRecordsOptions } from '../record-search/live-records.ts'
-import { type RecordFacts, VALUE_BYTES_MAX } from '../record-search/record-facts.ts'
+import { type RecordDetails, VALUE_BYTES_MAX } from '../record-search/record-facts.ts'
 import { type PartialActivity, RecordQueries, type RecordQueriesOptions } from '../record-search/record-queries.ts'
 import { RecordTail, type TailRequest } from '../record-search/record-tail.ts'
 import { sizeOf as sizeOfRecord } from '../record-search/search-progress.ts'
@@ -44,11 +44,11 @@ import { type BatchQuery, type FetchablePartition, failedBatches, type Partition
 import { type FetchPosition, PartitionReader, type ReadablePartition } from './partition-reader.ts'
 import { ReadLimit } from './read-limit.ts'
 import {
-  type DatedPartition,
   type EpochEndQuery,
   type RecordOffset,
   type RecordOffsetQuery,
   RecordOffsets,
+  type TimeSearchablePartition,
 } from './record-offsets.ts'
 import { ReplayThrottle } from './replay-throttle.ts'
 import {
@@ -61,7 +61,7 @@ import {
 type LocalPartition = ReadablePartition &
   SearchablePartition &
   FetchablePartition &
-  DatedPartition &
+  TimeSearchablePartition &
   SelectablePartition &
   Pick<Partition, 'asFollower'>
 
@@ -247,7 +247,7 @@ export class FetchApi {
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
     const response = await this.#queries.search(request, context.signal)
     const bytes = response.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
-    keepForSending(reservation, bytes)
+    resizeForSending(reservation, bytes)
     if (quotas.read.isUsed) quotas.read.spend(context, bytes)
     return response
   }
@@ -258,14 +258,14 @@ export class FetchApi {
     topic: string,
     partition: number,
     offset: number,
-  ): Promise<RecordFacts> {
+  ): Promise<RecordDetails> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', topic)
     if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const facts = await this.#queries.describe(topic, partition, offset)
     assertAuthorized(context)
-    keepForSending(reservation, sizeOfRecord(facts.record))
+    resizeForSending(reservation, sizeOfRecord(facts.record))
     if (quotas.read.isUsed) quotas.read.spend(context, sizeOfRecord(facts.record))
     return facts
   }
@@ -339,7 +339,7 @@ export class FetchApi {
     const authorizer = this.#authorizerFor('read', context)
     const woken: BatchQuery[] = []
     let wokenResponses: readonly PartitionBatches[] = []
-    const idle = request.idle && recording(request.idle, woken)
+    const idle = request.idle && recordTakenPartitions(request.idle, woken)
     const partitions = await authorizer.serveAllowed(
       queries,
       async (allowed, isPart, interruption) => {
@@ -405,7 +405,7 @@ async function reserveResponse({ connection, signal }: RequestContext, bytes: nu
 }
 
 /** Resizes a reservation for a response with `bytes` of records. */
-function keepForSending(reservation: Reservation, bytes: number): void {
+function resizeForSending(reservation: Reservation, bytes: number): void {
   reservation.remove(reservation.usedBytes)
   reservation.add(RECORD_COPIES * bytes)
   reservation.markSending()
@@ -427,7 +427,7 @@ function withoutRecords(batches: PartitionBatches): PartitionBatches {
 }
 
 /** Wraps `idle` so that each partition that it returns is also appended to `taken`. */
-function recording(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
+function recordTakenPartitions(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
   const takeDue = (): readonly BatchQuery[] => {
     const due = idle.takeDue()
     for (const query of due) taken.push(query)

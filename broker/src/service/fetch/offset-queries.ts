@@ -71,7 +71,7 @@ export class OffsetQueries {
   /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
   async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetResponse[]> {
     const responses: OffsetResponse[] = []
-    for await (const group of inGroups(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, (query) =>
+    for await (const group of runInBatches(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, (query) =>
       this.#offset(query),
     )) {
       responses.push(...group)
@@ -83,7 +83,7 @@ export class OffsetQueries {
   async planSplits(queries: readonly SplitQuery[]): Promise<readonly SplitResponse[]> {
     const responses: SplitResponse[] = []
     let splitCount = 0
-    for await (const group of inGroups(queries, SPLIT_QUERIES_MAX, CONCURRENT_SPLIT_QUERIES, (query) =>
+    for await (const group of runInBatches(queries, SPLIT_QUERIES_MAX, CONCURRENT_SPLIT_QUERIES, (query) =>
       this.#splits(query),
     )) {
       for (const { splits } of group) splitCount += splits?.length ?? 0
@@ -98,7 +98,7 @@ export class OffsetQueries {
   async #offset(query: OffsetQuery): Promise<OffsetResponse> {
     const { topic, partition } = query
     try {
-      const found = this.#serving(topic, partition)
+      const found = this.#servingPartition(topic, partition)
       await found.awaitAcknowledged()
       const bounds = found.bounds()
       return { topic, partition, ...bounds, ...(await search(found, bounds, query)) }
@@ -110,7 +110,7 @@ export class OffsetQueries {
   async #splits(query: SplitQuery): Promise<SplitResponse> {
     const { topic, partition, topicId, targetBytes } = query
     try {
-      const found = this.#serving(topic, partition, topicId)
+      const found = this.#servingPartition(topic, partition, topicId)
       await found.awaitAcknowledged()
       const bounds = found.bounds()
       const { start, end } = rangeOf(query, bounds)
@@ -126,7 +126,7 @@ export class OffsetQueries {
     }
   }
 
-  #serving(topic: string, partition: number, topicId?: Uint8Array): SearchablePartition {
+  #servingPartition(topic: string, partition: number, topicId?: Uint8Array): SearchablePartition {
     const found = this.#find(topic, partition, topicId)
     if (isStratalogError(found)) throw found
     const state = found.state()
@@ -136,7 +136,7 @@ export class OffsetQueries {
 }
 
 /** Runs the queries a few at a time. */
-async function* inGroups<Query, Result>(
+async function* runInBatches<Query, Result>(
   queries: readonly Query[],
   countMax: number,
   concurrency: number,

@@ -5,7 +5,7 @@ import type { QuotaMeters, QuotaUser } from '../../security/quota-meters.ts'
 /** Maximum wait, so that a raised quota takes effect within this time. */
 const WAIT_MS_MAX = 1_000
 /** The fraction of the client's burst allowance that one read may use, so that data arrives steadily. */
-const READ_SHARE = 0.1
+const BURST_FRACTION_PER_READ = 0.1
 
 export class ReadLimit {
   readonly #client: QuotaUser
@@ -22,7 +22,7 @@ export class ReadLimit {
   /** The maximum size of one read. */
   get readBytesMax(): number {
     return this.#meters.isUsed
-      ? Math.max(1, Math.floor(this.#meters.burstMax(this.#client) * READ_SHARE))
+      ? Math.max(1, Math.floor(this.#meters.burstMax(this.#client) * BURST_FRACTION_PER_READ))
       : Number.POSITIVE_INFINITY
   }
 

@@ -6,7 +6,8 @@ import type { Isolation } from '../../partition/partition-types.ts'
 import { runBounded } from '../../runtime/run-bounded.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 
-export interface DatedPartition extends Pick<Partition, 'awaitAcknowledged' | 'offsetForTimestamp' | 'maxTimestamp'> {
+export interface TimeSearchablePartition
+  extends Pick<Partition, 'awaitAcknowledged' | 'offsetForTimestamp' | 'maxTimestamp'> {
   readonly records: RecordReads
 }
 
@@ -42,12 +43,12 @@ const CONCURRENT_QUERIES = 8
 const NOT_FOUND: RecordOffset = { offset: -1, timestampMs: -1, leaderEpoch: -1 }
 
 export class RecordOffsets {
-  readonly #find: (query: NamedPartition) => DatedPartition | StratalogError
+  readonly #find: (query: NamedPartition) => TimeSearchablePartition | StratalogError
   readonly #errorOf: (error: unknown) => StratalogError
 
   /** @param errorOf converts an error for the client. */
   constructor(
-    find: (query: NamedPartition) => DatedPartition | StratalogError,
+    find: (query: NamedPartition) => TimeSearchablePartition | StratalogError,
     errorOf: (error: unknown) => StratalogError,
   ) {
     this.#find = find
@@ -56,17 +57,17 @@ export class RecordOffsets {
 
   /** Returns results in query order. */
   offsets(queries: readonly RecordOffsetQuery[]): Promise<(RecordOffset | StratalogError)[]> {
-    return this.#all(queries, offsetAt)
+    return this.#runAll(queries, offsetAt)
   }
 
   /** Returns the end offsets of leader epochs in query order (see KafkaReadPath.endOfEpoch); null for future epochs. */
   epochEnds(queries: readonly EpochEndQuery[]): Promise<(EpochEnd | null | StratalogError)[]> {
-    return this.#all(queries, ({ records }, { epoch }) => records.endOfEpoch(epoch))
+    return this.#runAll(queries, ({ records }, { epoch }) => records.endOfEpoch(epoch))
   }
 
-  async #all<Query extends EpochAwareQuery, Result>(
+  async #runAll<Query extends EpochAwareQuery, Result>(
     queries: readonly Query[],
-    runQuery: (partition: DatedPartition, query: Query) => Promise<Result>,
+    runQuery: (partition: TimeSearchablePartition, query: Query) => Promise<Result>,
   ): Promise<(Result | StratalogError)[]> {
     const results: (Result | StratalogError)[] = []
     await runBounded(queries.entries(), CONCURRENT_QUERIES, async ([index, query]) => {
@@ -84,7 +85,10 @@ export class RecordOffsets {
   }
 }
 
-async function offsetAt(partition: DatedPartition, { position, isolation }: RecordOffsetQuery): Promise<RecordOffset> {
+async function offsetAt(
+  partition: TimeSearchablePartition,
+  { position, isolation }: RecordOffsetQuery,
+): Promise<RecordOffset> {
   const { records } = partition
   if (position === 'tiered') return NOT_FOUND
   if (position !== 'earliest') await partition.awaitAcknowledged()

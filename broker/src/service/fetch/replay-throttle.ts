@@ -8,7 +8,7 @@
  *                   └─> false: waits; is woken when a read ends, the limit allows one, or no live read is in flight
  * ```
  * Replay reads wait while any live read is in flight, as happens when live readers lag and read from files. After
- * {@link LIVE_FIRST_MS} of waiting, one replay read starts anyway, so that a replay does not starve.
+ * {@link STARVATION_LIMIT_MS} of waiting, one replay read starts anyway, so that a replay does not starve.
  */
 import type { Clock } from '../../runtime/clock.ts'
 import type { TokenBucket } from '../../runtime/token-bucket.ts'
@@ -18,9 +18,9 @@ const READS_MAX = 2
 /** Maximum bytes per read. The limit during live work is lower, so that one read barely delays the event loop. */
 const READ_BYTES_MAX = 256 * 1024
 const BUSY_READ_BYTES_MAX = 64 * 1024
-const LIVE_FIRST_MS = 50
+const STARVATION_LIMIT_MS = 50
 /** The time for which the broker counts as busy after its last live work. */
-const LIVE_WORK_MS = 1000
+const BUSY_PERIOD_MS = 1000
 
 export interface ReplayThrottleOptions {
   readonly rate: TokenBucket
@@ -40,7 +40,7 @@ export class ReplayThrottle {
   /** The time since which live reads have blocked replay reads; null if they do not. */
   #waitingSinceMs: number | null = null
   #cancelTimer: (() => void) | null = null
-  #liveWorkMs = Number.NEGATIVE_INFINITY
+  #lastLiveWorkMs = Number.NEGATIVE_INFINITY
   /** The write count when live work was last detected. */
   #writeCount: number
 
@@ -57,7 +57,7 @@ export class ReplayThrottle {
   /** Records the start of a live read. */
   liveBegan(): void {
     this.#liveCount++
-    this.#liveWorkMs = this.#options.clock.nowMs()
+    this.#lastLiveWorkMs = this.#options.clock.nowMs()
   }
 
   /** Records the end of a live read. */
@@ -102,7 +102,7 @@ export class ReplayThrottle {
     if (this.#liveCount === 0) return 0
     const nowMs = clock.nowMs()
     this.#waitingSinceMs ??= nowMs
-    return Math.max(0, this.#waitingSinceMs + LIVE_FIRST_MS - nowMs)
+    return Math.max(0, this.#waitingSinceMs + STARVATION_LIMIT_MS - nowMs)
   }
 
   #hasLiveWork(): boolean {
@@ -111,9 +111,9 @@ export class ReplayThrottle {
     const nowMs = clock.nowMs()
     if (count !== this.#writeCount) {
       this.#writeCount = count
-      this.#liveWorkMs = nowMs
+      this.#lastLiveWorkMs = nowMs
     }
-    return nowMs - this.#liveWorkMs < LIVE_WORK_MS
+    return nowMs - this.#lastLiveWorkMs < BUSY_PERIOD_MS
   }
 
   #wakeAll(): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ManualClock } from '../../testing/manual-clock.ts'
-import { REDIRECT_COUNT_MAX, REDIRECT_MEMORY_MS, ReplicaSelector } from './replica-selector.ts'
+import { REDIRECT_COUNT_MAX, REDIRECT_COUNT_TTL_MS, ReplicaSelector } from './replica-selector.ts'
 
 /** On broker 1, which leads. Broker 5 is not caught up. */
 function setUp(selectsReplicas = true) {
@@ -40,6 +40,6 @@ test('a client that keeps returning at the same offset is served by the leader f
   for (let count = 0; count < REDIRECT_COUNT_MAX; count++) assert.notEqual(select('b', connection, 50), null)
   assert.deepEqual([select('b', connection, 50), select('b', connection, 51)], [null, null])
   assert.notEqual(select('b', {}, 50), null)
-  await clock.advance(REDIRECT_MEMORY_MS)
+  await clock.advance(REDIRECT_COUNT_TTL_MS)
   assert.notEqual(select('b', connection, 51), null)
 })

@@ -38,7 +38,7 @@ export const REDIRECT_COUNT_MAX = 5
 /**
  * Redirect counts expire after this time. Until then, the leader serves a client that has reached the limit.
  */
-export const REDIRECT_MEMORY_MS = 30_000
+export const REDIRECT_COUNT_TTL_MS = 30_000
 
 export class ReplicaSelector {
   readonly #options: ReplicaSelectorOptions
@@ -74,7 +74,7 @@ export class ReplicaSelector {
     const byPartition = this.#redirects.get(connection) ?? new WeakMap<SelectablePartition, Redirects>()
     this.#redirects.set(connection, byPartition)
     const last = byPartition.get(partition)
-    const recent = last !== undefined && nowMs - last.lastMs < REDIRECT_MEMORY_MS ? last : null
+    const recent = last !== undefined && nowMs - last.lastMs < REDIRECT_COUNT_TTL_MS ? last : null
     if (recent !== null && recent.count >= REDIRECT_COUNT_MAX) return false
     byPartition.set(partition, { offset, count: recent?.offset === offset ? recent.count + 1 : 1, lastMs: nowMs })
     return true

@@ -176,8 +176,8 @@ export class ClassicGroupApi {
     const endOf = new Map(committed.map((each, i) => [each, ends[i] ?? null]))
     const shown = offsets.map((each) => {
       const end = endOf.get(each) ?? null
-      const isBehindEnd = end !== null && each.offset > end.visibleEnd && each.offset <= (end.highWatermark ?? -1)
-      return offsetResult(isBehindEnd ? { ...each, offset: end.visibleEnd } : each, topics)
+      const isPastVisibleEnd = end !== null && each.offset > end.visibleEnd && each.offset <= (end.highWatermark ?? -1)
+      return offsetResult(isPastVisibleEnd ? { ...each, offset: end.visibleEnd } : each, topics)
     })
     return [...shown, ...unknown, ...refusedOffsets(refused)]
   }

@@ -137,7 +137,9 @@ function surveyOf<Group extends { readonly groupId: string }>(
   const errors = new Set<StratalogError>()
   for (const [partition, leaderId] of leaders.entries()) {
     if (owners.has(partition)) continue
-    errors.add(responses.find(({ brokerId }) => brokerId === leaderId)?.error ?? uncovered(partition, leaderId))
+    errors.add(
+      responses.find(({ brokerId }) => brokerId === leaderId)?.error ?? uncoveredPartitionError(partition, leaderId),
+    )
   }
   const groups = responses.flatMap(({ brokerId, groups }) =>
     groups.filter(({ groupId }) => coordinatorOf(groupId) === brokerId),
@@ -145,7 +147,7 @@ function surveyOf<Group extends { readonly groupId: string }>(
   return { groups: groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)), errors: [...errors], coordinatorOf }
 }
 
-function uncovered(partition: number, leaderId: number | null): StratalogError {
+function uncoveredPartitionError(partition: number, leaderId: number | null): StratalogError {
   const location = { topic: OFFSETS_TOPIC, partition }
   if (leaderId === null) {
     return new StratalogError(

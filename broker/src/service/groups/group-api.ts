@@ -172,7 +172,7 @@ export class GroupApi {
     commits: readonly GroupCommit[],
   ): Promise<readonly (readonly OffsetResult[] | StratalogError)[]> {
     const { coordinator } = this.#options
-    const refusals = commits.map(({ groupId }) => this.#commitRefusal(context, groupId))
+    const refusals = commits.map(({ groupId }) => this.#commitError(context, groupId))
     const allowed = commits.filter((_, index) => refusals[index] === null)
     const { refused } = await this.#authorizer.divide(
       context,
@@ -342,7 +342,7 @@ export class GroupApi {
     return { partitions: partitions.filter((topic) => this.#authorizer.isVisible(context, topic)) }
   }
 
-  #commitRefusal(context: RequestContext, groupId: string): StratalogError | null {
+  #commitError(context: RequestContext, groupId: string): StratalogError | null {
     const error = checkGroupId(groupId)
     if (error !== null) return error
     try {

@@ -67,7 +67,7 @@ export class GroupChanges {
   /** Errors: as {@link delete}; UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED, GROUP_SUBSCRIBED_TO_TOPIC. */
   async deleteOffsets(context: RequestContext, groupId: string, topic: SelectedTopic): Promise<void> {
     this.#check(context, 'delete', groupId)
-    const partitions = await this.#find(context, [topic])
+    const partitions = await this.#resolvePartitions(context, [topic])
     const results = await this.#forward({ kind: 'delete-offsets', groupId, partitions, to: null, dryRun: false })
     const failed = results.find(({ error }) => error !== null)
     if (failed !== undefined) throw this.#changeOf(failed).error
@@ -87,12 +87,12 @@ export class GroupChanges {
     this.#check(context, 'read', groupId)
     if (to.kind === 'group') this.#check(context, 'describe', to.groupId)
     if (topics !== null) {
-      const partitions = await this.#find(context, topics)
+      const partitions = await this.#resolvePartitions(context, topics)
       return (await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })).map((each) =>
         this.#changeOf(each),
       )
     }
-    const committed = await this.#committed(to.kind === 'group' ? [groupId, to.groupId] : [groupId])
+    const committed = await this.#committedPartitions(to.kind === 'group' ? [groupId, to.groupId] : [groupId])
     const { authorizer } = this.#options
     const partitions = committed.filter(([id]) => authorizer.readRefusal(context, id) === null)
     const results =
@@ -112,7 +112,7 @@ export class GroupChanges {
   }
 
   /** Authorizes the selected topics and resolves them to topic ids and partitions. */
-  async #find(context: RequestContext, topics: readonly SelectedTopic[]): Promise<PartitionsByTopic> {
+  async #resolvePartitions(context: RequestContext, topics: readonly SelectedTopic[]): Promise<PartitionsByTopic> {
     const { coordinator, lookup, authorizer } = this.#options
     const named = topics.map(({ topic, partitions }) => ({ topic, topicId: new Uint8Array(), partitions }))
     authorizer.assertReadable(context, topics)
@@ -129,7 +129,7 @@ export class GroupChanges {
     })
   }
 
-  async #committed(groupIds: readonly string[]): Promise<PartitionsByTopic> {
+  async #committedPartitions(groupIds: readonly string[]): Promise<PartitionsByTopic> {
     const byTopic = new Map<string, Set<number>>()
     for (const groupId of groupIds) {
       for (const { topicId, partition } of await this.#options.locator.offsetsOf(groupId)) {

@@ -87,7 +87,7 @@ export async function describeGroup(
       return { topicId, partition, offset, timestampMs: null }
     }),
   )
-  const positions = partitions.map(({ committed }, i) => withReadEnd(found[i] ?? null, committed))
+  const positions = partitions.map(({ committed }, i) => extendEndToCommitted(found[i] ?? null, committed))
   const issues = partitions.flatMap((each, i) => issueOf(each, positions[i] ?? null))
   const nowMs = clock.nowMs()
   return {
@@ -129,11 +129,11 @@ function partitionsOf({ members, offsets }: GroupDescription, nameOf: (topicId: 
  * A member that has read everything may commit an offset beyond the visible end, if only control batches lie in
  * between. The committed offset is then reported as the visible end, so that it does not appear out of range.
  */
-function withReadEnd(position: LogPosition | null, committed: CommittedOffset | null): LogPosition | null {
+function extendEndToCommitted(position: LogPosition | null, committed: CommittedOffset | null): LogPosition | null {
   if (position === null || committed === null) return position
   const { visibleEnd, highWatermark } = position
-  const isBehindControlBatches = committed.offset > visibleEnd && committed.offset <= (highWatermark ?? visibleEnd)
-  return isBehindControlBatches ? { ...position, visibleEnd: committed.offset } : position
+  const isPastControlBatches = committed.offset > visibleEnd && committed.offset <= (highWatermark ?? visibleEnd)
+  return isPastControlBatches ? { ...position, visibleEnd: committed.offset } : position
 }
 
 function issueOf({ topicId, partition, committed }: OwnedPartition, position: LogPosition | null): PartitionIssue[] {

@@ -65,7 +65,7 @@ const CACHE_TTL_MS = 3000
 /** Maximum stalls reported per group. */
 const STALLS_MAX = 10
 /** Maximum record timestamps read per pass, because each may need a disk read. The rest follow in the next pass. */
-const TIMES_MAX = 5000
+const TIMESTAMP_READS_MAX = 5000
 
 export class GroupProgressReader {
   readonly #options: GroupProgressOptions
@@ -136,7 +136,7 @@ export class GroupProgressReader {
       const key = recordKey(each)
       const known = this.#recordTimes.get(key)
       if (known !== undefined) times.set(key, known)
-      else if (missing.size < TIMES_MAX) missing.set(key, { ...locationOf(each), timestampMs: null })
+      else if (missing.size < TIMESTAMP_READS_MAX) missing.set(key, { ...locationOf(each), timestampMs: null })
     }
     const results = missing.size === 0 ? [] : await this.#options.positions.ask([...missing.values()])
     for (const [i, key] of [...missing.keys()].entries()) {
@@ -155,9 +155,10 @@ export class GroupProgressReader {
     const { groupId, state, memberCount, emptySinceMs, offsets, topicIds, stalls } = group
     const nameOf = (topicId: string): string => this.#options.coordinator.topics.byId.get(topicId)?.name ?? topicId
     const isKnown = (each: GroupOffset): boolean => (ends.get(partitionKey(each)) ?? null) !== null
-    const lagOf = (isOf: (topicId: string) => boolean): Pick<TopicLag, 'lagRecords' | 'lagMs'> => {
-      if (!offsets.some((each) => isOf(each.topicId) && isKnown(each))) return { lagRecords: null, lagMs: null }
-      const late = lagging.filter(({ topicId }) => isOf(topicId))
+    const lagOf = (includesTopic: (topicId: string) => boolean): Pick<TopicLag, 'lagRecords' | 'lagMs'> => {
+      if (!offsets.some((each) => includesTopic(each.topicId) && isKnown(each)))
+        return { lagRecords: null, lagMs: null }
+      const late = lagging.filter(({ topicId }) => includesTopic(topicId))
       const times = late.flatMap((each) => this.#recordTimes.get(recordKey(each)) ?? [])
       const lagMs = late.length === 0 ? 0 : times.length === 0 ? null : Math.max(0, nowMs - least(times))
       return { lagRecords: late.reduce((sum, { lagRecords }) => sum + lagRecords, 0), lagMs }
@@ -174,12 +175,12 @@ export class GroupProgressReader {
         (a, b) => (a.topic < b.topic ? -1 : 1),
       ),
       stalls: stalls.slice(0, STALLS_MAX).map(withTopicName),
-      stop: this.#stopOf(lagging, nameOf),
+      stop: this.#longestStalledOf(lagging, nameOf),
       emptySinceMs,
     }
   }
 
-  #stopOf(lagging: readonly LaggingPartition[], nameOf: (topicId: string) => string): RecordLocation | null {
+  #longestStalledOf(lagging: readonly LaggingPartition[], nameOf: (topicId: string) => string): RecordLocation | null {
     let longest: RecordLocation | null = null
     for (const each of lagging) {
       const recordAtMs = this.#recordTimes.get(recordKey(each)) ?? null

@@ -11,7 +11,7 @@ import type { RequestContext } from '../request-context.ts'
 type Offsets = readonly CommittedOffset[]
 
 /** The fraction of the client's deadline that the response may wait. The rest is left for sending it. */
-const WAIT_SHARE = 0.9
+const MAX_WAIT_FRACTION = 0.9
 const WAIT_MS_MAX = 60_000
 /** Polling interval, because there is no notification when the coordinator loses its term. */
 const POLL_INTERVAL_MS = 1000
@@ -38,7 +38,7 @@ export class StableOffsets {
     run: (command: ShardCommand<Offsets>) => Promise<Offsets>,
   ): Promise<Offsets> {
     const { deadlineMs } = context
-    const requestedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * WAIT_SHARE
+    const requestedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * MAX_WAIT_FRACTION
     const endMs = this.#clock.monotonicMs() + Math.min(WAIT_MS_MAX, requestedMs)
     for (;;) {
       const end = withResolvers<void>()

@@ -91,7 +91,7 @@ export class ChangeWatch {
     const { image, liveness, controllerId } = this.#options
     const { topicsByName } = image()
     const brokers = JSON.stringify([controllerId(), ...liveness()])
-    return [...this.#differs('topics', topicsByName), ...this.#differs('brokers', brokers)]
+    return [...this.#recordIfChanged('topics', topicsByName), ...this.#recordIfChanged('brokers', brokers)]
   }
 
   async #poll(): Promise<void> {
@@ -107,8 +107,8 @@ export class ChangeWatch {
       // Ignore the texts, whose counts and times change constantly.
       const causes = allProblems.map(({ kind, severity, place }) => [kind, severity, place])
       const changedParts = [
-        ...this.#differs('groups', JSON.stringify(members)),
-        ...this.#differs('problems', JSON.stringify(causes)),
+        ...this.#recordIfChanged('groups', JSON.stringify(members)),
+        ...this.#recordIfChanged('problems', JSON.stringify(causes)),
       ]
       this.#notify(changedParts)
     } catch (error) {
@@ -119,7 +119,7 @@ export class ChangeWatch {
     }
   }
 
-  #differs(part: ChangedPart, state: unknown): ChangedPart[] {
+  #recordIfChanged(part: ChangedPart, state: unknown): ChangedPart[] {
     const isFirst = !this.#seen.has(part)
     const isSame = this.#seen.get(part) === state
     this.#seen.set(part, state)

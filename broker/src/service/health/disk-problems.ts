@@ -1,12 +1,12 @@
 /** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
 import { counted } from '@stratalog/proto'
 import type { BrokerStatus, DiskSpaceForecast } from '../../cluster/cluster-types.ts'
-import { brokersNamed, roughly, sizeText } from '../format-text.ts'
+import { brokersNamed, formatRoughDuration, sizeText } from '../format-text.ts'
 import { hasFullDisk, type Impact } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
 /** A disk that will be full within this time causes a warning. */
-const FILLING_MS = 24 * 3_600_000
+const FULL_SOON_MS = 24 * 3_600_000
 /**
  * Brokers are assumed to share a disk only if their free space differs by at most this fraction of the disk size. Some
  * difference is expected because they measure at different moments.
@@ -55,14 +55,14 @@ function problemsOfDisk(
   const sumOf = (part: 'blocked' | 'lacking'): number =>
     ids.reduce((sum, id) => sum + (impacts.get(id)?.[part] ?? 0), 0)
   const [blocked, lacking] = [sumOf('blocked'), sumOf('lacking')]
-  const outlooks = diskBrokers.flatMap(({ report }) => report?.health?.room ?? [])
+  const forecasts = diskBrokers.flatMap(({ report }) => report?.health?.room ?? [])
   const space = diskBrokers[0]?.report?.disk
   const free = space === undefined ? '' : `It has ${sizeText(space.freeBytes)} of ${sizeText(space.totalBytes)} free. `
   const disk = `The disk of ${brokersNamed(ids)}`
   const common = {
     place: ids.length === 1 ? { brokerId: ids[0]! } : {},
     command: TOPIC_LIST,
-    sinceAtMs: least(outlooks, ({ sinceMs }) => sinceMs),
+    sinceAtMs: earliestTime(forecasts, ({ sinceMs }) => sinceMs),
   }
   // A broker of release 0.1.0 reports a full disk only through its partitions.
   if (diskBrokers.some(hasFullDisk) || blocked > 0) {
@@ -74,20 +74,20 @@ function problemsOfDisk(
     const text = `${free}${waiting}${behind} Delete records or topics, lower their retention, or add disk space.`
     return [{ kind: 'disk-full', severity: 'urgent', title: `${disk} is full`, text, ...common }]
   }
-  const fullAtMs = least(outlooks, (room) => room.fullAtMs)
+  const fullAtMs = earliestTime(forecasts, (room) => room.fullAtMs)
   const leftMs = fullAtMs === null ? Number.POSITIVE_INFINITY : Math.max(0, fullAtMs - nowMs)
-  const isFilling = leftMs < FILLING_MS
-  if (!isFilling && outlooks.every(({ level }) => level !== 'low')) return []
-  const title = isFilling ? `${disk} will be full in about ${roughly(leftMs)}` : `${disk} is nearly full`
+  const isFilling = leftMs < FULL_SOON_MS
+  if (!isFilling && forecasts.every(({ level }) => level !== 'low')) return []
+  const title = isFilling ? `${disk} will be full in about ${formatRoughDuration(leftMs)}` : `${disk} is nearly full`
   const text = `${free}A full disk rejects writes. Lower the retention of large topics, or add disk space.`
   return [{ kind: 'disk-filling', severity: 'warning', title, text, ...common }]
 }
 
 /** The earliest of the selected times; null if no forecast has one. */
-function least(
-  outlooks: readonly DiskSpaceForecast[],
+function earliestTime(
+  forecasts: readonly DiskSpaceForecast[],
   timeOf: (room: DiskSpaceForecast) => number | null,
 ): number | null {
-  const times = outlooks.flatMap((room) => timeOf(room) ?? [])
+  const times = forecasts.flatMap((room) => timeOf(room) ?? [])
   return times.length === 0 ? null : Math.min(...times)
 }

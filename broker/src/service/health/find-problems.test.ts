@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { BrokerHealth, BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
-import { type ClusterFacts, countFragile, findProblems } from './find-problems.ts'
+import { type ClusterSnapshot, countFragile, findProblems } from './find-problems.ts'
 import type { Problem } from './problem.ts'
 import { ProblemTimes } from './problem-times.ts'
 
@@ -59,13 +59,13 @@ function groupOf(groupId: string, more: Partial<GroupProgress>): GroupProgress {
   return { groupId, state: 'stable', memberCount: 1, lagRecords: 0, lagMs: 0, ...none, ...more }
 }
 
-function problemsOf(facts: Partial<ClusterFacts>): Problem[] {
+function problemsOf(facts: Partial<ClusterSnapshot>): Problem[] {
   const controllers = { leaderId: 1, brokerIds: [1, 2, 3] }
   const hostOf = (brokerId: number) => `host-${brokerId}`
   return findProblems({ brokers: [], partitions: [], groups: [], controllers, hostOf, nowMs: NOW_MS, ...facts })
 }
 
-function kindsOf(facts: Partial<ClusterFacts>): string[] {
+function kindsOf(facts: Partial<ClusterSnapshot>): string[] {
   return problemsOf(facts).map(({ kind }) => kind)
 }
 

@@ -12,7 +12,7 @@ import { groupProblems } from './group-problems.ts'
 import { type Controllers, findPartitionCauses, isDown } from './partition-causes.ts'
 import { PROBLEM_KINDS, type Problem } from './problem.ts'
 
-export interface ClusterFacts {
+export interface ClusterSnapshot {
   readonly brokers: readonly BrokerStatus[]
   readonly partitions: readonly PartitionStatus[]
   readonly groups: readonly GroupProgress[]
@@ -23,7 +23,7 @@ export interface ClusterFacts {
   readonly nowMs: number
 }
 
-export function findProblems(facts: ClusterFacts): Problem[] {
+export function findProblems(facts: ClusterSnapshot): Problem[] {
   const { brokers, partitions, groups, controllers, hostOf, nowMs } = facts
   const causes = findPartitionCauses(brokers, partitions, controllers)
   const up = brokers.filter((broker) => !isDown(broker))

@@ -1,7 +1,7 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
 import { counted, formatCount } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
-import { joined, roughly } from '../format-text.ts'
+import { formatRoughDuration, joined } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { Problem } from './problem.ts'
 
@@ -11,24 +11,24 @@ const STUCK_MS = 60_000
  * Kafka clients do not report slow records. A partition counts as stalled if it has lag and its committed offset has
  * not moved for this time.
  */
-const STOPPED_MS = 10 * 60_000
+const NO_PROGRESS_MS = 10 * 60_000
 /** How long a group may be empty before it is reported. Groups are briefly empty during a deployment. */
-const EMPTY_MS = 60_000
+const EMPTY_GRACE_MS = 60_000
 /** If there are more problems of one kind, they are replaced by a single summary. */
 const LISTED_MAX = 10
 
 export function groupProblems(groups: readonly GroupProgress[], nowMs: number): Problem[] {
   return [
     ...summarised(
-      groups.flatMap((group) => stuck(group, nowMs)),
+      groups.flatMap((group) => stuckRecordProblems(group, nowMs)),
       'are stuck',
     ),
     ...summarised(
-      groups.flatMap((group) => stopped(group, nowMs)),
+      groups.flatMap((group) => noProgressProblems(group, nowMs)),
       'make no progress',
     ),
     ...summarised(
-      groups.flatMap((group) => empty(group, nowMs)),
+      groups.flatMap((group) => emptyGroupProblems(group, nowMs)),
       'have no members but have unread records',
     ),
   ]
@@ -39,7 +39,7 @@ export function isStuck({ stalls }: GroupProgress, nowMs: number): boolean {
   return longest !== undefined && nowMs - longest.sinceAtMs >= STUCK_MS
 }
 
-function stuck(progress: GroupProgress, nowMs: number): Problem[] {
+function stuckRecordProblems(progress: GroupProgress, nowMs: number): Problem[] {
   const { groupId: group, stalls, lagRecords } = progress
   const [longest] = stalls
   if (longest === undefined || !isStuck(progress, nowMs)) return []
@@ -47,7 +47,7 @@ function stuck(progress: GroupProgress, nowMs: number): Problem[] {
   const others = new Set(stalls.map((stall) => `${stall.topic}-${stall.partition}`)).size - 1
   const where = `${topic}-${partition}`
   const more = others === 0 ? '' : ` and ${counted(others, 'other partition')}`
-  const duration = roughly(nowMs - sinceAtMs)
+  const duration = formatRoughDuration(nowMs - sinceAtMs)
   const waiting =
     lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${formatCount(lagRecords)} records.`
   return [
@@ -63,16 +63,17 @@ function stuck(progress: GroupProgress, nowMs: number): Problem[] {
   ]
 }
 
-function stopped(progress: GroupProgress, nowMs: number): Problem[] {
+function noProgressProblems(progress: GroupProgress, nowMs: number): Problem[] {
   const { groupId: group, memberCount, stop, lagRecords } = progress
-  if (memberCount === 0 || stop === null || nowMs - stop.sinceAtMs < STOPPED_MS || isStuck(progress, nowMs)) return []
+  if (memberCount === 0 || stop === null || nowMs - stop.sinceAtMs < NO_PROGRESS_MS || isStuck(progress, nowMs))
+    return []
   const { topic, partition, offset, sinceAtMs } = stop
   return [
     {
       kind: 'lagging-group',
       severity: 'warning',
       title: `Consumer group ${group} makes no progress on ${topic}-${partition}`,
-      text: `It has ${counted(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${roughly(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
+      text: `It has ${counted(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${formatRoughDuration(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
       sinceAtMs,
       place: { group, topic, partition, offset },
       command: commandFor(group),
@@ -80,8 +81,11 @@ function stopped(progress: GroupProgress, nowMs: number): Problem[] {
   ]
 }
 
-function empty({ groupId: group, memberCount, emptySinceMs, lagRecords }: GroupProgress, nowMs: number): Problem[] {
-  if (memberCount > 0 || emptySinceMs === null || !lagRecords || nowMs - emptySinceMs < EMPTY_MS) return []
+function emptyGroupProblems(
+  { groupId: group, memberCount, emptySinceMs, lagRecords }: GroupProgress,
+  nowMs: number,
+): Problem[] {
+  if (memberCount > 0 || emptySinceMs === null || !lagRecords || nowMs - emptySinceMs < EMPTY_GRACE_MS) return []
   return [
     {
       kind: 'group-without-members',

@@ -10,14 +10,14 @@ import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
-import { type HostFacts, readHostFacts } from './host-facts.ts'
+import { type HostInfo, readHostInfo } from './host-facts.ts'
 
 export interface BrokerHost {
   readonly brokerId: number
   /** Clock offset relative to the responding broker, accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
-  readonly facts: HostFacts
+  readonly facts: HostInfo
 }
 
 export interface HostsDescription {
@@ -42,7 +42,7 @@ const number = v.number()
 const text = v.string()
 
 /** Release 0.1.0 does not know this request. */
-const HOST: PeerRequestType<null, HostFacts> = {
+const HOST: PeerRequestType<null, HostInfo> = {
   kind: 'host',
   timeoutMs: 2000,
   request: EMPTY_BODY,
@@ -69,7 +69,7 @@ export class HostApi {
   constructor(options: HostApiOptions) {
     this.#options = options
     const { requests, certificates, brokerSettings, clock } = options
-    requests.serve(HOST, () => readHostFacts(() => clock.nowMs(), certificates?.() ?? [], current(brokerSettings)))
+    requests.serve(HOST, () => readHostInfo(() => clock.nowMs(), certificates?.() ?? [], current(brokerSettings)))
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */

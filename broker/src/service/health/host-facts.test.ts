@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { DescribedSetting } from '../../config/described-setting.ts'
-import { readHostFacts, shownSettings } from './host-facts.ts'
+import { readHostInfo, shownSettings } from './host-facts.ts'
 
 function setting(name: string, value: string | null, source: DescribedSetting['source'] = 'broker'): DescribedSetting {
   return { name, value, source, isReadOnly: true, type: 'string', documentation: '', origins: [] }
@@ -22,7 +22,7 @@ test('only settings that are set are shown, without secrets', () => {
 })
 
 test('the process reports its limits', async () => {
-  const { nowMs, openFiles, openFilesMax, threadPoolSize, cpuCount } = await readHostFacts(() => 7, [], [])
+  const { nowMs, openFiles, openFilesMax, threadPoolSize, cpuCount } = await readHostInfo(() => 7, [], [])
   assert.equal(nowMs, 7)
   assert.ok(threadPoolSize > 0 && cpuCount > 0)
   if (process.platform === 'linux') assert.ok(openFiles > 0 && openFilesMax >= openFiles)

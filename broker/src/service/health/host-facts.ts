@@ -5,7 +5,7 @@ import type { DescribedSetting } from '../../config/described-setting.ts'
 import type { CertificateExpiry } from '../../runtime/certificate-files.ts'
 import { threadPoolSize } from '../../runtime/thread-pool.ts'
 
-export interface HostFacts {
+export interface HostInfo {
   /** ms since 1970. */
   readonly nowMs: number
   readonly openFiles: number
@@ -26,11 +26,11 @@ export interface HostFacts {
 const UNLIMITED = 2 ** 32 - 1
 const HIDDEN = '(hidden)'
 
-export async function readHostFacts(
+export async function readHostInfo(
   nowMs: () => number,
   certificates: readonly CertificateExpiry[],
   settings: readonly DescribedSetting[],
-): Promise<HostFacts> {
+): Promise<HostInfo> {
   const openFiles = await readdir('/proc/self/fd').then(({ length }) => length, unknown)
   const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '')
   const [, limit = '0'] = /^Max open files\s+(\S+)/m.exec(limits) ?? []

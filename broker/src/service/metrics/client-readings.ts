@@ -2,7 +2,7 @@
 import type { CallMeters } from '../../runtime/call-meter.ts'
 import { type Reading, reading } from './reading.ts'
 
-export interface ConnectionFigures {
+export interface ConnectionStatistics {
   /** Open connections by protocol. */
   readonly counts: ReadonlyMap<string, number>
   readonly openedCount: number
@@ -19,7 +19,7 @@ export function* callReadings(calls: CallMeters, refusals: ReadonlyMap<string, n
   }
 }
 
-export function* connectionReadings({ counts, openedCount, refusedCount }: ConnectionFigures): Generator<Reading> {
+export function* connectionReadings({ counts, openedCount, refusedCount }: ConnectionStatistics): Generator<Reading> {
   for (const [protocol, count] of counts) yield reading('stratalog_connections', count, { protocol })
   yield reading('stratalog_connections_opened_total', openedCount)
   yield reading('stratalog_connections_refused_total', refusedCount)

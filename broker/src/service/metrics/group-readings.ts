@@ -5,7 +5,7 @@
 import type { GroupStateName } from '../../coordinator/consumer-groups/group-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import { type Reading, reading } from './reading.ts'
-import { REST } from './topic-counters.ts'
+import { OTHER_LABEL } from './topic-counters.ts'
 
 interface TopicOfGroup {
   readonly group: GroupProgress
@@ -25,7 +25,7 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   const consumers = groups.filter(({ isForQueues }) => !isForQueues)
   const known = consumers.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
   // A group whose id equals the aggregate's label is always aggregated, so that the two series cannot collide.
-  const shown = known.filter(({ group }) => group.groupId !== REST).slice(0, pairsMax)
+  const shown = known.filter(({ group }) => group.groupId !== OTHER_LABEL).slice(0, pairsMax)
   const shownGroups = new Set(shown.map(({ group }) => group))
   for (const { group, topic, lagRecords, lagMs } of shown) yield* lagReadings(group.groupId, topic, lagRecords, lagMs)
   for (const group of shownGroups) yield* memberReadings(group.groupId, [group], nowMs)
@@ -33,9 +33,9 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   const isShown = new Set(shown)
   const rest = known.filter((each) => !isShown.has(each))
   const lagRecords = rest.reduce((sum, each) => sum + each.lagRecords, 0)
-  yield* lagReadings(REST, REST, lagRecords, rest[0]!.lagMs)
+  yield* lagReadings(OTHER_LABEL, OTHER_LABEL, lagRecords, rest[0]!.lagMs)
   const restGroups = consumers.filter((group) => !shownGroups.has(group))
-  if (restGroups.length > 0) yield* memberReadings(REST, restGroups, nowMs)
+  if (restGroups.length > 0) yield* memberReadings(OTHER_LABEL, restGroups, nowMs)
 }
 
 /** Omits topics with unknown lag: no offset is committed, or no leader responds. */

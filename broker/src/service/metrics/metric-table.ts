@@ -11,11 +11,11 @@ export interface MetricDescription {
   readonly labels: readonly string[]
 }
 
-type Draft = (help: string, ...labels: readonly string[]) => MetricDescription
+type MetricFactory = (help: string, ...labels: readonly string[]) => MetricDescription
 
-const counter: Draft = (help, ...labels) => ({ type: 'counter', help, labels })
-const gauge: Draft = (help, ...labels) => ({ type: 'gauge', help, labels })
-const histogram: Draft = (help, ...labels) => ({ type: 'histogram', help, labels })
+const counter: MetricFactory = (help, ...labels) => ({ type: 'counter', help, labels })
+const gauge: MetricFactory = (help, ...labels) => ({ type: 'gauge', help, labels })
+const histogram: MetricFactory = (help, ...labels) => ({ type: 'histogram', help, labels })
 
 /** The metrics grouped by area, in display order. */
 export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDescription>>>> = {

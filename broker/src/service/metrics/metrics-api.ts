@@ -21,7 +21,7 @@ import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { brokerReadings } from './broker-readings.ts'
 import type { CertificateExpiry } from './certificate-readings.ts'
-import { type ConnectionFigures, callReadings, connectionReadings } from './client-readings.ts'
+import { type ConnectionStatistics, callReadings, connectionReadings } from './client-readings.ts'
 import { clusterReadings } from './cluster-readings.ts'
 import { exposition, type MetricsFormat, type MetricsText } from './exposition.ts'
 import { groupReadings } from './group-readings.ts'
@@ -45,7 +45,7 @@ export interface MetricsApiOptions {
   readonly queues: Pick<QueueBacklogs, 'own'>
   readonly produce: Pick<ProduceApi, 'refusals'>
   readonly budgets: { readonly produce: ByteBudget; readonly fetch: FetchMemory }
-  readonly connections: () => ConnectionFigures
+  readonly connections: () => ConnectionStatistics
   readonly certificates: () => readonly CertificateExpiry[]
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
 }

@@ -22,7 +22,7 @@ export interface PartitionSources {
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
-const TIME_SHARE_MAX = 0.005
+const MAX_TIME_FRACTION = 0.005
 /** Partitions to read before yielding to the event loop. */
 const PARTITIONS_PER_TURN = 500
 
@@ -49,7 +49,7 @@ export class PartitionReadings {
     this.#latest = [...ofCluster, ...(await this.#replicaReadings())]
     const nowMs = clock.monotonicMs()
     this.#tookMs += nowMs - this.#turnBeganAtMs
-    this.#validUntilMs = nowMs + this.#tookMs / TIME_SHARE_MAX
+    this.#validUntilMs = nowMs + this.#tookMs / MAX_TIME_FRACTION
     return this.#latest
   }
 

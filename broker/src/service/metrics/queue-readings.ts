@@ -13,9 +13,9 @@ import {
 } from '../queues/backlog.ts'
 import { isDeadLetterQueue } from '../queues/dead-letters.ts'
 import { type Reading, reading } from './reading.ts'
-import { REST } from './topic-counters.ts'
+import { OTHER_LABEL } from './topic-counters.ts'
 
-type Measured = Backlog & Pick<DetailedBacklog, 'outcomes'>
+type BacklogWithOutcomes = Backlog & Pick<DetailedBacklog, 'outcomes'>
 
 const STATES = ['ready', 'taken', 'delayed'] as const
 
@@ -23,7 +23,11 @@ const STATES = ['ready', 'taken', 'delayed'] as const
  * @param pairsMax the maximum number of queue-group pairs with their own series. The same limit applies to the queues
  * with their own dead-letter series.
  */
-export function* queueReadings(backlogs: readonly Measured[], pairsMax: number, nowMs: number): Generator<Reading> {
+export function* queueReadings(
+  backlogs: readonly BacklogWithOutcomes[],
+  pairsMax: number,
+  nowMs: number,
+): Generator<Reading> {
   const isDeadLetters = ({ queue, groupId }: Backlog): boolean => isDeadLetterQueue(queue) && groupId === queue
   const oldestOf = ({ counts }: Backlog): number => counts?.oldestAtMs ?? Number.MAX_SAFE_INTEGER
   const groups = backlogs.filter((each) => !isDeadLetters(each)).sort((a, b) => oldestOf(a) - oldestOf(b))
@@ -31,7 +35,7 @@ export function* queueReadings(backlogs: readonly Measured[], pairsMax: number, 
     yield* groupReadings(each.queue, each.groupId, [each], nowMs)
     yield* outcomeReadings(each)
   }
-  if (groups.length > pairsMax) yield* groupReadings(REST, REST, groups.slice(pairsMax), nowMs)
+  if (groups.length > pairsMax) yield* groupReadings(OTHER_LABEL, OTHER_LABEL, groups.slice(pairsMax), nowMs)
   yield* deadLetterReadings(backlogs.filter(isDeadLetters), pairsMax)
 }
 
@@ -49,7 +53,7 @@ function* groupReadings(queue: string, group: string, backlogs: readonly Backlog
 }
 
 /** Outcome counters have no aggregate series, because a sum over a changing set of groups is not monotonic. */
-function* outcomeReadings({ queue, groupId: group, outcomes }: Measured): Generator<Reading> {
+function* outcomeReadings({ queue, groupId: group, outcomes }: BacklogWithOutcomes): Generator<Reading> {
   const counts = { completed: outcomes.completed, retried: outcomes.retried, dead_lettered: outcomes.deadLettered }
   for (const [outcome, count] of Object.entries(counts))
     yield reading('stratalog_queue_outcomes_total', count, { queue, group, outcome })
@@ -64,5 +68,5 @@ function* deadLetterReadings(backlogs: readonly Backlog[], queuesMax: number): G
   }
   if (queues.length <= queuesMax) return
   const restCount = queues.slice(queuesMax).reduce((sum, { count }) => sum + count, 0)
-  yield reading('stratalog_queue_dead_letters', restCount, { queue: REST })
+  yield reading('stratalog_queue_dead_letters', restCount, { queue: OTHER_LABEL })
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { BrokerTraffic, PartitionTraffic } from '../../partition/traffic.ts'
-import { type CountedPartition, REST, TopicCounters, type TopicCounts } from './topic-counters.ts'
+import { type CountedPartition, OTHER_LABEL, TopicCounters, type TopicCounts } from './topic-counters.ts'
 
 const total = new BrokerTraffic()
 const partitionOf = (topic: string): CountedPartition & { readonly traffic: PartitionTraffic } => {
@@ -34,8 +34,8 @@ test('the busiest of 10,000 topics have their own counters, regardless of creati
     shown = counters.count(partitions)
     assert.equal(shown.length, 101)
   }
-  assert.deepEqual(new Set(shown.map(({ topic }) => topic)), new Set([...busy.map(({ topic }) => topic), REST]))
-  assert.equal(shown.at(-1)?.topic, REST)
+  assert.deepEqual(new Set(shown.map(({ topic }) => topic)), new Set([...busy.map(({ topic }) => topic), OTHER_LABEL]))
+  assert.equal(shown.at(-1)?.topic, OTHER_LABEL)
 })
 
 test('topics with similar traffic do not displace each other', () => {
@@ -44,7 +44,7 @@ test('topics with similar traffic do not displace each other', () => {
   for (let look = 0; look < 20; look++) {
     first.traffic.written(1, 100)
     second.traffic.written(1, look % 2 === 0 ? 150 : 90)
-    assert.deepEqual(Object.keys(bytesOf(counters.count([first, second]))), ['first', REST])
+    assert.deepEqual(Object.keys(bytesOf(counters.count([first, second]))), ['first', OTHER_LABEL])
   }
 })
 

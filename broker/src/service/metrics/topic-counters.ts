@@ -15,12 +15,12 @@ export interface CountedPartition {
 }
 
 export interface TopicCounts extends TrafficCounts {
-  /** {@link REST} for all topics without counters of their own. */
+  /** {@link OTHER_LABEL} for all topics without counters of their own. */
   readonly topic: string
 }
 
 /** The label of the aggregate series. It is not a valid topic name, so it cannot collide with one. */
-export const REST = '(other)'
+export const OTHER_LABEL = '(other)'
 
 /** Decay factor that is applied to earlier traffic at each collection. */
 const DECAY_FACTOR = 0.9
@@ -54,7 +54,7 @@ export class TopicCounters {
     this.#collectionCount++
     // Reassign counters before adding traffic. Otherwise a topic that loses its counters would also lose the traffic
     // that was just added to them.
-    this.#choose()
+    this.#reassignCounters()
     for (const topic of this.#topics.values()) topic.activity *= DECAY_FACTOR
     for (const partition of partitions) this.#add(partition)
     for (const [name, topic] of this.#topics) {
@@ -90,7 +90,7 @@ export class TopicCounters {
   }
 
   /** Reassigns counters from the least active topics to busy topics that have none. */
-  #choose(): void {
+  #reassignCounters(): void {
     const all = [...this.#topics.values()]
     const hidden = all.filter(({ isShown, activity }) => !isShown && activity > 0).sort(byActivity)
     const shown = all.filter(({ isShown }) => isShown).sort(byActivity)
@@ -109,7 +109,7 @@ export class TopicCounters {
       if (isShown) yield { topic, recordsIn, bytesIn, bytesOut }
     }
     if (this.#topics.size > this.#shownCount || this.#rest.bytesIn + this.#rest.bytesOut > 0) {
-      yield { topic: REST, ...this.#rest }
+      yield { topic: OTHER_LABEL, ...this.#rest }
     }
   }
 }

@@ -77,7 +77,7 @@ export class InternalTopicReads {
 
   async #presentOne(query: BatchQuery, found: PartitionBatches): Promise<PartitionBatches> {
     if (found.error !== null || !isInternalTopic(query.topic)) return found
-    if (query.topic !== OFFSETS_TOPIC) return failedBatches(refusalOf(query))
+    if (query.topic !== OFFSETS_TOPIC) return failedBatches(unreadableTopicError(query))
     if (found.chunks.length === 0) return found
     try {
       const { batches, isComplete } = await this.#translator.translate(found.chunks, query.offset)
@@ -90,7 +90,7 @@ export class InternalTopicReads {
 }
 
 /** Uses TOPIC_AUTHORIZATION_FAILED because Kafka's consumers report it to the application instead of retrying. */
-function refusalOf({ topic, partition }: BatchQuery): StratalogError {
+function unreadableTopicError({ topic, partition }: BatchQuery): StratalogError {
   const text = `Kafka clients cannot read ${topic}, because its records are not in Kafka's format`
   return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text, { topic, partition })
 }

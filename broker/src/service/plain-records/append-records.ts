@@ -11,14 +11,14 @@ import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/pr
 import { NO_TIMESTAMP, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
 import { findTopic } from '../../controller/commands.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
 import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts'
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { IsServing } from '../leader-error-delay.ts'
-import { LEADERSHIP, type LeaderErrors } from '../leader-errors.ts'
+import { LEADERSHIP_ERRORS, type LeaderErrors } from '../leader-errors.ts'
 import { timeoutOf } from '../produce/batch-appender.ts'
 import { PRODUCE_RECORDS } from './peer-requests.ts'
 import type { PlainRecord, PlainRecords, RecordResult } from './record-types.ts'
@@ -50,7 +50,7 @@ interface PartitionBatch {
 /** Maximum size of a forwarded request, because the connection also carries heartbeats. */
 const FORWARDED_BYTES_MAX = 4 * 1024 * 1024
 /** The time to wait for a leader, and the polling interval. */
-const ELECTION_MS = 5000
+const RETRY_TIMEOUT_MS = 5000
 const RETRY_MS = 50
 /** Maximum overhead of a forwarded record, in addition to its size in a batch. */
 const RECORD_OVERHEAD_BYTES = 16
@@ -93,7 +93,7 @@ export class PlainAppender {
   ): Promise<readonly RecordResult[]> {
     const { acks, timeoutMs, topic } = request
     const { partition, timestamps } = partitionBatch
-    const endMs = performance.now() + Math.min(timeoutMs, ELECTION_MS)
+    const endMs = performance.now() + Math.min(timeoutMs, RETRY_TIMEOUT_MS)
     for (;;) {
       const forwarded = mayForward ? await this.#forward(request, partitionBatch, budget) : null
       let results = forwarded === 'older leader' ? null : forwarded
@@ -178,10 +178,10 @@ export class PlainAppender {
     budget: ByteBudget,
   ): Promise<ProduceOutcome> {
     const { registry, errors } = this.#options
-    const partition = isInternalTopic(topic) ? internalTopic(topic) : registry.get(topic, partitionBatch.partition)
-    if (isStratalogError(partition)) return { kind: 'error', error: unwritten(errors.of(partition)) }
+    const partition = isInternalTopic(topic) ? internalTopicError(topic) : registry.get(topic, partitionBatch.partition)
+    if (isStratalogError(partition)) return { kind: 'error', error: markNotWritten(errors.of(partition)) }
     const state = partition.state()
-    if (state.kind === 'unavailable') return { kind: 'error', error: unwritten(errors.of(state.error)) }
+    if (state.kind === 'unavailable') return { kind: 'error', error: markNotWritten(errors.of(state.error)) }
     const batch = partitionBatch.builder.buildSync()
     const chargedBytes = batch.length
     budget.acquire(chargedBytes)
@@ -192,8 +192,8 @@ export class PlainAppender {
 }
 
 /** Marks a leadership error with `written: 'no'`: no write was attempted, so the records can safely be resent. */
-function unwritten(error: StratalogError): StratalogError {
-  if (!LEADERSHIP.has(error.code)) return error
+function markNotWritten(error: StratalogError): StratalogError {
+  if (!LEADERSHIP_ERRORS.has(error.code)) return error
   const { code, message, topic, partition, leader, hint, metadata } = error
   return StratalogError.answer(code, message, {
     cause: error,

@@ -13,7 +13,7 @@ import { isUnknownRequest, type PeerRequests } from '../../peer/peer-requests.ts
 import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { Interruption } from '../../security/call-authorization.ts'
-import { LEADERLESS, type LeaderErrors } from '../leader-errors.ts'
+import { LEADERLESS_ERRORS, type LeaderErrors } from '../leader-errors.ts'
 import type { RequestContext } from '../request-context.ts'
 import { FORWARDED_BYTES_MAX, LeaderRecords, type ServingOptions, serveLeaderRecords } from './leader-records.ts'
 import { LocalRecords, type LocalRecordsOptions } from './local-records.ts'
@@ -27,7 +27,7 @@ import {
   RECORD_COPIES,
   readWhenAdmitted,
   recordBytesOf,
-  resumed,
+  resumedQueries,
 } from './response-memory.ts'
 
 export interface RecordFetcherOptions extends LocalRecordsOptions, ServingOptions {
@@ -59,7 +59,7 @@ interface Call {
 }
 
 /** The time to wait for a leader, and the retry interval. */
-const ELECTION_MS = 3000
+const RETRY_TIMEOUT_MS = 3000
 const RETRY_MS = 100
 
 export class RecordFetcher {
@@ -124,7 +124,7 @@ export class RecordFetcher {
 
   async #fetch(request: RecordRequest, call: Call): Promise<readonly PartitionRecords[]> {
     const endMs = performance.now() + request.maxWaitMs
-    let electionEndMs = Number.POSITIVE_INFINITY
+    let retryEndMs = Number.POSITIVE_INFINITY
     let current = request
     for (;;) {
       const found = await readWhenAdmitted(current, call.reservation, call.signal, (next) => this.#round(next, call))
@@ -133,11 +133,11 @@ export class RecordFetcher {
       if (!isLeaderless(responses) || call.hasOlderLeader || call.signal.aborted) return responses
       const nowMs = performance.now()
       // The retry period starts when the missing leader is first noticed, which may be late in a long poll.
-      electionEndMs = Math.min(electionEndMs, nowMs + ELECTION_MS)
-      if (nowMs >= electionEndMs || nowMs + RETRY_MS >= endMs) return responses
+      retryEndMs = Math.min(retryEndMs, nowMs + RETRY_TIMEOUT_MS)
+      if (nowMs >= retryEndMs || nowMs + RETRY_MS >= endMs) return responses
       call.reservation.trim()
       await pause(RETRY_MS)
-      const queries = resumed(current.queries, responses)
+      const queries = resumedQueries(current.queries, responses)
       current = { ...request, queries, maxWaitMs: Math.max(0, endMs - performance.now()) }
     }
   }
@@ -151,7 +151,7 @@ export class RecordFetcher {
     const brokerParts = this.#brokerParts(request.queries)
     const remoteCount = brokerParts.filter(({ leaderId }) => leaderId !== null).length
     if (remoteCount === 0) return await this.#local.fetch(request, reservation, signal)
-    const shared = withShareOf(request, brokerParts.length)
+    const shared = withDividedLimits(request, brokerParts.length)
     const remoteBytes = RECORD_COPIES * Math.min(shared.limits.bytes, FORWARDED_BYTES_MAX)
     if (!reservation.tryAdd(remoteCount * remoteBytes, true)) return null
     const responses = new Array<PartitionRecords>(request.queries.length)
@@ -173,7 +173,7 @@ export class RecordFetcher {
     const leftMs = request.maxWaitMs - (performance.now() - startMs)
     if (found.includes(true) || leftMs <= 0 || signal.aborted) return responses
     reservation.trim()
-    const queries = resumed(request.queries, responses)
+    const queries = resumedQueries(request.queries, responses)
     const over = new AbortController()
     const end = (): void => over.abort()
     signal.addEventListener('abort', end, { once: true })
@@ -222,7 +222,7 @@ export class RecordFetcher {
 }
 
 /** Divides the response limits among the queried brokers. */
-function withShareOf(request: RecordRequest, count: number): RecordRequest {
+function withDividedLimits(request: RecordRequest, count: number): RecordRequest {
   const { records, bytes } = request.limits
   return { ...request, limits: { records: Math.ceil(records / count), bytes: Math.ceil(bytes / count) } }
 }
@@ -261,5 +261,5 @@ function hasResult(response: PartitionRecords): boolean {
 /** Whether some partitions have no leader and none of the others has records. */
 function isLeaderless(responses: readonly PartitionRecords[]): boolean {
   const results = responses.filter(hasResult)
-  return results.length > 0 && results.every(({ error }) => error !== null && LEADERLESS.has(error.code))
+  return results.length > 0 && results.every(({ error }) => error !== null && LEADERLESS_ERRORS.has(error.code))
 }

@@ -18,7 +18,7 @@ import { RECORD_COPIES } from './response-memory.ts'
 /** Maximum bytes per read, because compressed batches may expand beyond the response limit. */
 const READ_BYTES_MAX = 256 * 1024
 /** Maximum concurrent timestamp searches per request, because each may read from disk. */
-const SEARCHES_AT_ONCE = 8
+const CONCURRENT_SEARCHES = 8
 /** Position of a reader that has none yet. */
 const NO_POSITION = -1
 
@@ -46,7 +46,7 @@ export class LocalRecords {
   async fetch(request: RecordRequest, reservation: Reservation, signal: AbortSignal): Promise<PartitionRecords[]> {
     const endMs = performance.now() + request.maxWaitMs
     const reads = request.queries.map((query) => new QueryRead(query, request, this.#options))
-    const searches = new Semaphore(SEARCHES_AT_ONCE)
+    const searches = new Semaphore(CONCURRENT_SEARCHES)
     await Promise.all(reads.map((read) => searches.run(() => read.begin())))
     const changes = new ChangeWait(signal)
     const stops = request.maxWaitMs === 0 ? [] : reads.map(({ reader }) => reader?.onAdvance(changes.notify))
@@ -80,7 +80,7 @@ export class LocalRecords {
     let bytes = 0
     for (const [index, read] of inTurn.entries()) {
       if (left.records === 0 || left.bytes === 0 || signal.aborted) break
-      const packer = await read.fill(shareOf(left, ready.length - index), bytes === 0, reservation, signal)
+      const packer = await read.fill(limitsPerPartition(left, ready.length - index), bytes === 0, reservation, signal)
       bytes += packer.bytes
       if (read.isRefused) break
       left = { records: left.records - packer.recordCount, bytes: Math.max(0, limits.bytes - bytes) }
@@ -251,6 +251,6 @@ class ChangeWait {
 }
 
 /** Divides the remaining limits evenly among `partitionCount` partitions, and returns the next partition's part. */
-function shareOf({ records, bytes }: RecordLimits, partitionCount: number): RecordLimits {
+function limitsPerPartition({ records, bytes }: RecordLimits, partitionCount: number): RecordLimits {
   return { records: Math.ceil(records / partitionCount), bytes: Math.ceil(bytes / partitionCount) }
 }

@@ -93,7 +93,7 @@ export class RecordPacker {
       this.position = nextOffset
     } catch (error) {
       this.#endStep()
-      if (this.recordCount === 0) throw unreadable(this.#name, this.position, batchEnd, error)
+      if (this.recordCount === 0) throw unreadableBatchError(this.#name, this.position, batchEnd, error)
       this.isFull = true
     }
   }
@@ -156,7 +156,7 @@ function bytesOf({ key, value, headers }: PlainRecord): number {
 }
 
 /** The error for a batch that cannot be decoded, in the same form as consumers report it. */
-function unreadable(
+function unreadableBatchError(
   { topic, partition }: { readonly topic: string; readonly partition: number },
   offset: number,
   nextOffset: number,

@@ -28,7 +28,7 @@ export async function readWhenAdmitted(
       if (signal.aborted) return responses
       throw outOfFetchMemory()
     }
-    const queries = responses === null ? next.queries : resumed(next.queries, responses)
+    const queries = responses === null ? next.queries : resumedQueries(next.queries, responses)
     next = { ...request, queries, maxWaitMs: Math.max(0, Math.floor(endMs - performance.now())) }
   }
 }
@@ -60,7 +60,7 @@ export function recordBytesOf(responses: readonly PartitionRecords[]): number {
 }
 
 /** The same queries, continuing where the responses ended, so that an anchor or a timestamp is resolved only once. */
-export function resumed(queries: readonly RecordQuery[], responses: readonly PartitionRecords[]): RecordQuery[] {
+export function resumedQueries(queries: readonly RecordQuery[], responses: readonly PartitionRecords[]): RecordQuery[] {
   return queries.map((query, index) => {
     const { error, nextOffset } = responses[index]!
     return error !== null || nextOffset < 0 ? query : { ...query, offset: nextOffset, anchor: null, timestampMs: null }

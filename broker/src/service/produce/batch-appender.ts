@@ -6,7 +6,7 @@
  */
 
 import { StratalogError } from '@stratalog/proto'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceOptions, ProduceOutcome } from '../../partition/produce-outcome.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -124,7 +124,7 @@ export class BatchAppender {
       done(outcome)
       produceBudget.release(chargedBytes)
     }
-    const found = faultOf(target, batch) ?? this.#authorizer.refusal(target.topic) ?? this.#find(target)
+    const found = validateBatchRequest(target, batch) ?? this.#authorizer.refusal(target.topic) ?? this.#find(target)
     if (found instanceof StratalogError) {
       this.#refuse(target, found, finish)
       return
@@ -140,7 +140,7 @@ export class BatchAppender {
 
   #find({ topic, partition, topicId }: NamedPartition): Pick<Partition, 'produce'> | StratalogError {
     if (this.#isDraining) return new StratalogError('SHUTTING_DOWN', undefined, { topic, partition })
-    return isInternalTopic(topic) ? internalTopic(topic) : this.#options.registry.get(topic, partition, topicId)
+    return isInternalTopic(topic) ? internalTopicError(topic) : this.#options.registry.get(topic, partition, topicId)
   }
 
   #refuse(target: NamedPartition, error: StratalogError, finish: (outcome: ProduceOutcome) => void): void {
@@ -191,7 +191,7 @@ export function timeoutOf(
   return Math.min(timeoutMs === 0 ? produceTimeoutDefaultMs : timeoutMs, produceTimeoutMaxMs)
 }
 
-function faultOf({ topic, topicId }: NamedPartition, batch: Buffer): StratalogError | null {
+function validateBatchRequest({ topic, topicId }: NamedPartition, batch: Buffer): StratalogError | null {
   if (topic === '') return invalidField('topic', 'a batch has no topic name')
   if (topicId.length !== 0 && topicId.length !== 16) {
     return invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)

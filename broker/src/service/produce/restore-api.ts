@@ -5,7 +5,7 @@
  * and can exhaust a partition's offsets.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { StoredRange } from '../../partition/restore-path.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -40,7 +40,7 @@ export class RestoreApi {
     const { access, registry, errors, quotas } = this.#options
     access.assertOnCluster(context, 'alter')
     const { topic, partition, topicId } = target
-    if (isInternalTopic(topic)) throw internalTopic(topic)
+    if (isInternalTopic(topic)) throw internalTopicError(topic)
     const { startOffset, endOffset, batches } = range
     if (!(startOffset >= 0 && endOffset >= startOffset && Number.isSafeInteger(endOffset))) {
       throw invalidField('end_offset', `the range is ${startOffset} to ${endOffset}; it must lie in 0 to 2^53-1`)

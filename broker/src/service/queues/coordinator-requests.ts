@@ -15,7 +15,7 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'COORDINATOR_NOT_AVAILABLE',
   'NOT_COORDINATOR',
 ])
-const ELECTION_MS = 10_000
+const RETRY_TIMEOUT_MS = 10_000
 const RETRY_MS = 50
 
 interface RequestOptions {
@@ -65,7 +65,7 @@ export class CoordinatorRequests {
     request: Request,
     { timeoutMs, isRepeatable = true }: RequestOptions,
   ): Promise<Result> {
-    const endMs = performance.now() + ELECTION_MS
+    const endMs = performance.now() + RETRY_TIMEOUT_MS
     // The previous coordinator is the first to learn its successor, so prefer the leader that its error names.
     let hintedId: number | null = null
     for (;;) {

@@ -6,7 +6,7 @@ import { featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import { type AccessCaller, type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
 import { recordBytes, totalRecordBytes } from '../record-bytes.ts'
@@ -72,7 +72,7 @@ export class DelayedJobApi {
   async put(context: RequestContext, { queue, jobs, requestId }: DelayRequest): Promise<AddedJobs> {
     const { access, coordinators, scheduleOwners, quotas, image } = this.#options
     access.assert(context, 'write', 'topic', queue)
-    if (isInternalTopic(queue)) throw internalTopic(queue)
+    if (isInternalTopic(queue)) throw internalTopicError(queue)
     if (jobs.length > COUNT_MAX) {
       throw invalidField('jobs', `jobs has ${jobs.length} entries; at most ${COUNT_MAX} are allowed`)
     }

@@ -53,8 +53,8 @@ export class JobPlan {
     if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
       // A coordinator of release 0.2.0 looks up only the plain id. Prefer that key while such a coordinator may still
       // take over, which is as long as jobs have no sequence numbers.
-      const keepsName = job.sequence === undefined && (former === null || former.value.isPut)
-      this.set(keepsName ? job : { ...job, jobId: immediateId(job.jobId) })
+      const usesPlainId = job.sequence === undefined && (former === null || former.value.isPut)
+      this.set(usesPlainId ? job : { ...job, jobId: immediateId(job.jobId) })
     } else if (former !== null && isSchedule(former.value) && isSchedule(job.value)) {
       const dueMs = redeclaredRunMs(former, job, isRelative, this.#nowMs)
       if (dueMs !== former.dueMs || !isDeepStrictEqual(former.value, job.value)) this.set({ ...job, dueMs })

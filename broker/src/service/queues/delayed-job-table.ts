@@ -47,7 +47,7 @@ export class DelayedJobTable {
   #from: string | null = null
   /** All jobs due up to this time have been found, except those added after the scan. */
   #scannedUntilMs = 0
-  #lateCount = 0
+  #scanRestartCount = 0
 
   /** @param onApplied is called whenever the store has applied a change. */
   constructor(queue: string, active: ActiveCoordinator, clock: Clock, onApplied: () => void) {
@@ -75,7 +75,7 @@ export class DelayedJobTable {
   async due(countMax: number, unsaved: readonly RemovedJob[]): Promise<readonly DueJob[]> {
     const over = new Set(unsaved.map(nameOf))
     const nowMs = this.#clock.nowMs()
-    const lateCount = this.#lateCount
+    const lateCount = this.#scanRestartCount
     this.#isScanning = true
     this.#scannedUntilMs = Math.max(nowMs, this.#scannedUntilMs)
     this.nextDueMs = Number.POSITIVE_INFINITY
@@ -84,7 +84,7 @@ export class DelayedJobTable {
     try {
       const query = { groupId: this.queue, untilMs: nowMs, countMax, from: this.#from, isOver }
       const { jobs, from, nextDueMs } = await this.active.store.dueJobs(query)
-      if (this.#lateCount === lateCount) this.#from = from
+      if (this.#scanRestartCount === lateCount) this.#from = from
       this.nextDueMs = Math.min(this.nextDueMs, nextDueMs ?? Number.POSITIVE_INFINITY)
       return jobs
     } finally {
@@ -174,7 +174,7 @@ export class DelayedJobTable {
 
   #restartScan(): void {
     this.#from = null
-    this.#lateCount++
+    this.#scanRestartCount++
   }
 
   async *#storedIds(): AsyncGenerator<string> {

@@ -16,7 +16,7 @@ export interface DelayedJobsOptions extends DelayedQueueOptions {
 }
 
 /** The queues of one partition of the groups' log, while this broker leads it. */
-interface Hosted {
+interface HostedQueues {
   readonly queues: Map<string, DelayedQueue>
   /** Whether the queues that have stored jobs were loaded, or are being loaded. */
   isLoaded: boolean
@@ -27,7 +27,7 @@ const TICK_MS = 50
 /** Hosts the delayed jobs of all queues. Every method can fail with coordinator errors, such as NOT_COORDINATOR. */
 export class DelayedJobs {
   readonly #options: DelayedJobsOptions
-  readonly #hosted = new WeakMap<ActiveCoordinator, Hosted>()
+  readonly #hosted = new WeakMap<ActiveCoordinator, HostedQueues>()
   readonly #stopTicking: () => void
 
   constructor(options: DelayedJobsOptions) {
@@ -87,13 +87,13 @@ export class DelayedJobs {
     return delayed
   }
 
-  #hostedBy(active: ActiveCoordinator): Hosted {
+  #hostedBy(active: ActiveCoordinator): HostedQueues {
     const hosted = this.#hosted.get(active) ?? { queues: new Map(), isLoaded: false }
     this.#hosted.set(active, hosted)
     return hosted
   }
 
-  async #load(active: ActiveCoordinator, hosted: Hosted): Promise<void> {
+  async #load(active: ActiveCoordinator, hosted: HostedQueues): Promise<void> {
     hosted.isLoaded = true
     try {
       await active.whenApplied()

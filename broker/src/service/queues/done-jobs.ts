@@ -40,7 +40,7 @@ interface GroupStarts {
 }
 
 /** How long the groups' progress is cached, so that the checks of a topic's partitions can share one query. */
-const SHARED_MS = 100
+const CACHE_TTL_MS = 100
 const WARNING_INTERVAL_MS = 3_600_000
 
 export class DoneJobs {
@@ -99,14 +99,14 @@ export class DoneJobs {
     const topic = topicsById.get(topicId)
     if (topic === undefined) return 0
     if (isInternalTopic(topic.name)) return wantedEnd
-    const starts = topicsByName.has(OFFSETS_TOPIC) ? await this.#sharedStarts(topic) : { groups: [], hasOwn: false }
+    const starts = topicsByName.has(OFFSETS_TOPIC) ? await this.#cachedStarts(topic) : { groups: [], hasOwn: false }
     if (starts === null) return 0
     const end = Math.min(wantedEnd, awaitsFirstWorker(topic, starts) ? 0 : firstUnfinished(starts, partition))
     if (end < wantedEnd) this.#warnOfRetainedJobs(topic, partition, starts)
     return end
   }
 
-  #sharedStarts({ name, topicId, partitions }: TopicImage): Promise<GroupStarts | null> {
+  #cachedStarts({ name, topicId, partitions }: TopicImage): Promise<GroupStarts | null> {
     const { clock, logger } = this.#options
     const recent = this.#recentStarts.get(topicId)
     if (recent !== undefined) return recent
@@ -115,7 +115,7 @@ export class DoneJobs {
         if (!isStratalogError(err)) logger.error({ topic: name, err }, 'the progress of queue groups could not be read')
         return null
       })
-      .finally(() => clock.schedule(SHARED_MS, () => this.#recentStarts.delete(topicId)))
+      .finally(() => clock.schedule(CACHE_TTL_MS, () => this.#recentStarts.delete(topicId)))
     this.#recentStarts.set(topicId, starts)
     return starts
   }

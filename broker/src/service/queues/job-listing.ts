@@ -98,7 +98,7 @@ export class JobListing {
   async find(id: string): Promise<JobStatus | null> {
     const position = positionOf(id)
     if (position === null) return await this.#search(Buffer.from(id))
-    return await this.#at(position)
+    return await this.#findAtPosition(position)
   }
 
   /** Whether one of the first new jobs of a partition has expired. Errors: those of partitions that cannot be read. */
@@ -113,7 +113,7 @@ export class JobListing {
     return false
   }
 
-  async #at(jobPosition: JobPosition): Promise<JobStatus | null> {
+  async #findAtPosition(jobPosition: JobPosition): Promise<JobStatus | null> {
     const { dispatch, reader } = this.#options
     const { partition, offset } = jobPosition
     const ledger = dispatch.ledgers[partition]

@@ -38,7 +38,7 @@ export interface ReadJobs extends Pick<PartitionRecords, 'nextOffset' | 'logStar
 export const READ_COUNT_MAX = 1000
 const READ_BYTES_MAX = 1024 * 1024
 /** Time to wait for partition leader elections. */
-const LEADERS_MS = 5000
+const RETRY_TIMEOUT_MS = 5000
 const RETRY_MS = 50
 const READ_FINISHED = new StratalogError('CANCELLED')
 
@@ -99,7 +99,7 @@ export class JobReader {
    */
   async readFrom(partition: number, offset: number, count: number): Promise<ReadJobs> {
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + LEADERS_MS
+    const untilMs = clock.monotonicMs() + RETRY_TIMEOUT_MS
     for (let position = offset; ; ) {
       const response = await this.readAt(partition, position, count)
       const { error, logStartOffset } = response
@@ -140,7 +140,7 @@ export class JobReader {
   /** Retries while leaders change. Errors: those of the first partition that does not respond. */
   async #queryAll(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
     const { clock } = this.#options
-    const untilMs = clock.monotonicMs() + LEADERS_MS
+    const untilMs = clock.monotonicMs() + RETRY_TIMEOUT_MS
     for (;;) {
       const responses = await this.#query(request)
       const error = responses.find((partitionResponse) => partitionResponse.error !== null)?.error

@@ -20,7 +20,7 @@ import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
-import { LEADERSHIP } from '../leader-errors.ts'
+import { LEADERSHIP_ERRORS } from '../leader-errors.ts'
 import type { PlainRecord, PlainRecords, RecordResult } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
@@ -61,7 +61,7 @@ const CALLER_COUNT_MAX = 10_000
 /** Forwarding is retried because the connection between the brokers may be reconnecting. */
 const FORWARD_ATTEMPTS = 5
 const FORWARD_BACKOFF_MS = 500
-const ELECTION_PAUSE_MS = 100
+const LEADER_RETRY_MS = 100
 
 export class JobResponses {
   readonly #options: JobResponsesOptions
@@ -153,8 +153,8 @@ export class JobResponses {
       const [result] = await produce.appendRecords(context, request)
       const error = result?.error ?? null
       if (error === null) return
-      if (!LEADERSHIP.has(error.code) || !isAwaited()) throw error
-      await sleepOn(clock, ELECTION_PAUSE_MS)
+      if (!LEADERSHIP_ERRORS.has(error.code) || !isAwaited()) throw error
+      await sleepOn(clock, LEADER_RETRY_MS)
     }
   }
 

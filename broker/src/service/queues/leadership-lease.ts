@@ -12,7 +12,7 @@ const LEASE_MS = 100
  * On a slow network the lease may expire before its confirmation arrives. A confirmation that arrives within this time
  * still lets the coordinator act once. That is safe because the election timeout is longer.
  */
-const FRESH_MS = 700
+const CONFIRMATION_AGE_MS_MAX = 700
 /** Retry interval, because confirmation requests can be dropped. */
 const RETRY_MS = 500
 
@@ -22,7 +22,7 @@ export class LeadershipLease {
   readonly #onConfirmed: () => void
   #untilMs = Number.NEGATIVE_INFINITY
   #isConfirming = false
-  #isWanted = false
+  #hasWaitingCaller = false
   /** True while {@link #onConfirmed} runs after a confirmation. */
   #isFresh = false
 
@@ -46,7 +46,7 @@ export class LeadershipLease {
     // Renew the lease before it expires, so that frequent callers never wait.
     if (!this.#isConfirming && nowMs >= this.#untilMs - LEASE_MS / 2) this.#confirm(nowMs)
     const isValid = nowMs < this.#untilMs
-    if (!isValid) this.#isWanted = true
+    if (!isValid) this.#hasWaitingCaller = true
     return isValid
   }
 
@@ -58,14 +58,14 @@ export class LeadershipLease {
       isOver = true
       cancel()
       this.#isConfirming = false
-      if (!this.#isWanted) return
-      this.#isWanted = false
+      if (!this.#hasWaitingCaller) return
+      this.#hasWaitingCaller = false
       this.#onConfirmed()
     }
     const cancel = this.#clock.schedule(RETRY_MS, end)
     this.#requestConfirmation(() => {
       this.#untilMs = Math.max(this.#untilMs, requestedMs + LEASE_MS)
-      this.#isFresh = this.#clock.monotonicMs() < requestedMs + FRESH_MS
+      this.#isFresh = this.#clock.monotonicMs() < requestedMs + CONFIRMATION_AGE_MS_MAX
       end()
       this.#isFresh = false
     })

@@ -16,7 +16,7 @@ export class OpenQueues {
       queues = new Map()
       this.#queues.set(active, queues)
       active.onCommand((records) => {
-        for (const record of records) this.#follow(active, record)
+        for (const record of records) this.#applyRecord(active, record)
       })
     }
     queues.set(keyOf(groupId, topicId), queue)
@@ -38,7 +38,7 @@ export class OpenQueues {
     }
   }
 
-  #follow(active: ActiveCoordinator, record: GroupRecord): void {
+  #applyRecord(active: ActiveCoordinator, record: GroupRecord): void {
     if (record.type === 'queue-end' && record.value === null) {
       // The group's progress was deleted. An open queue would continue from memory and write part of it back.
       const error = new StratalogError('NOT_COORDINATOR', `the progress of group ${record.groupId} was deleted`)

@@ -44,10 +44,10 @@ export class QueueBacklogs {
   readonly #options: QueueBacklogsOptions
   #latest: readonly DetailedBacklog[] = []
   readonly #reads = new CoalescedTask(async () => {
-    const begun = this.#begun()
+    const started = this.#startedGroups()
     const partitions = new Set(this.#options.coordinator.activePartitions())
-    const awaited = await this.#awaited(begun, (topic) => this.#isReportedHere(topic, partitions))
-    this.#latest = await readBacklogs(this.#options, [...begun, ...awaited])
+    const awaited = await this.#unstartedGroups(started, (topic) => this.#isReportedHere(topic, partitions))
+    this.#latest = await readBacklogs(this.#options, [...started, ...awaited])
   })
 
   constructor(options: QueueBacklogsOptions) {
@@ -70,7 +70,7 @@ export class QueueBacklogs {
 
   /** The backlogs of all queues in a cluster that has no offsets topic, and therefore no group. */
   async beforeFirstGroup(): Promise<readonly DetailedBacklog[]> {
-    return await readBacklogs(this.#options, await this.#awaited([], () => true))
+    return await readBacklogs(this.#options, await this.#unstartedGroups([], () => true))
   }
 
   /** Empty for a consumer group. Errors: those of the coordinator. */
@@ -80,23 +80,24 @@ export class QueueBacklogs {
 
   /** The backlogs of the groups that this broker coordinates. */
   async ofAllGroups(): Promise<readonly DetailedBacklog[]> {
-    return await readBacklogs(this.#options, this.#begun())
+    return await readBacklogs(this.#options, this.#startedGroups())
   }
 
   /** The backlogs of the groups with bindings that this broker coordinates. */
   async ofBoundGroups(): Promise<readonly DetailedBacklog[]> {
-    const bound = this.#begun().filter(({ controls }) => controls.bindings.length > 0)
+    const bound = this.#startedGroups().filter(({ controls }) => controls.bindings.length > 0)
     return await readBacklogs(this.#options, bound)
   }
 
   /** The worker count of each group that this broker coordinates. Does no I/O. */
   workerCounts(): ReadonlyMap<string, number> {
     const counts = new Map<string, number>()
-    for (const { groupId, workerCount } of this.#begun()) counts.set(groupId, (counts.get(groupId) ?? 0) + workerCount)
+    for (const { groupId, workerCount } of this.#startedGroups())
+      counts.set(groupId, (counts.get(groupId) ?? 0) + workerCount)
     return counts
   }
 
-  #begun(): GroupOnQueue[] {
+  #startedGroups(): GroupOnQueue[] {
     return [...this.#options.coordinator.actives()].flatMap((active) => this.#positions(active, null))
   }
 
@@ -121,9 +122,12 @@ export class QueueBacklogs {
   }
 
   /** The queues' own groups that have not started yet, for topics that keep their jobs until that group starts. */
-  async #awaited(begun: readonly GroupOnQueue[], isSelected: (topic: TopicImage) => boolean): Promise<GroupOnQueue[]> {
+  async #unstartedGroups(
+    started: readonly GroupOnQueue[],
+    isSelected: (topic: TopicImage) => boolean,
+  ): Promise<GroupOnQueue[]> {
     const { image, deadLetterAccess } = this.#options
-    const withOwnGroup = new Set(begun.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))
+    const withOwnGroup = new Set(started.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))
     let lookup: Promise<ReadonlySet<string>> | null = null
     const isConsumed = async (name: string): Promise<boolean> => {
       lookup ??= this.#consumedTopics()

@@ -9,7 +9,7 @@ import { checkControls } from '../../coordinator/consumer-groups/group-controls.
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -53,7 +53,7 @@ export class QueueControlsApi {
     const groupId = group || queue
     access.assert(context, 'read', 'topic', queue)
     access.assert(context, 'read', 'group', groupId)
-    if (isInternalTopic(queue)) throw internalTopic(queue)
+    if (isInternalTopic(queue)) throw internalTopicError(queue)
     const error = checkGroupId(groupId) ?? checkControls(change)
     if (error !== null) throw error
     await this.#assertFeatureLevel()

@@ -57,7 +57,7 @@ export interface QueueHostOptions
   readonly clock: Clock
 }
 
-interface Hosted {
+interface HostedQueue {
   readonly active: ActiveCoordinator
   readonly queue: Promise<Queue>
   readonly topic: QueueTopic
@@ -77,19 +77,19 @@ const IDLE_MS = 60_000
 const SWEEP_MS = 10_000
 const DELETION_MS = 10_000
 /** The deletion interval for a bounded queue, whose producers may be waiting for capacity. */
-const PROMPT_DELETION_MS = 100
+const BOUNDED_DELETION_MS = 100
 /**
  * A bounded queue deletes finished jobs once they reach this fraction of a partition's job limit. Deletions are batched
  * because each one adds an entry to the log.
  */
-const PROMPT_DELETION_PART = 1 / 32
+const BOUNDED_DELETION_FRACTION = 1 / 32
 const BACKOFF = { backoffMs: 1000, backoffMaxMs: 60_000 }
 
 export class QueueHost {
   readonly takes: PendingTakes
   readonly #options: QueueHostOptions
   /** By group and topic id. */
-  readonly #hosted = new Map<string, Hosted>()
+  readonly #hosted = new Map<string, HostedQueue>()
   readonly #expiry: QueueExpiry
   readonly #stopSweeping: () => void
 
@@ -98,7 +98,7 @@ export class QueueHost {
     this.#options = options
     const stops = [
       clock.every(SWEEP_MS, () => void this.#closeIdle()),
-      clock.every(PROMPT_DELETION_MS, () => void this.#deleteDone()),
+      clock.every(BOUNDED_DELETION_MS, () => void this.#deleteDone()),
     ]
     this.#stopSweeping = () => {
       for (const stop of stops) stop()
@@ -273,14 +273,14 @@ export class QueueHost {
     }
   }
 
-  #isOutdated({ followed, active, groupId, deliveryLimit, isolation }: Hosted): boolean {
+  #isOutdated({ followed, active, groupId, deliveryLimit, isolation }: HostedQueue): boolean {
     const config = groupConfigOf(active, groupId)
     if (config.deliveryCountLimit !== deliveryLimit || config.isolation !== isolation) return true
     return (this.#options.image().topicsById.get(followed.topicId) ?? followed) !== followed
   }
 
   /** Applies the current configuration of the topic and the group, which may close the queue. */
-  #applyConfig(hosted: Hosted, queue: Queue): TopicConfig {
+  #applyConfig(hosted: HostedQueue, queue: Queue): TopicConfig {
     const { image, topicDefaults } = this.#options
     hosted.followed = image().topicsById.get(hosted.topic.topicId) ?? hosted.followed
     const { name, configs, partitions } = hosted.followed
@@ -313,15 +313,15 @@ export class QueueHost {
     await Promise.all(due.map((hosted) => this.#deleteDoneOf(hosted, nowMs)))
   }
 
-  async #deleteDoneOf(hosted: Hosted, nowMs: number): Promise<void> {
+  async #deleteDoneOf(hosted: HostedQueue, nowMs: number): Promise<void> {
     const { doneJobs, warn } = this.#options
     hosted.nextDeletionMs = Number.POSITIVE_INFINITY
-    let isPrompt = false
+    let isBounded = false
     try {
       const queue = await hosted.queue
       const { queueDoneJobs, recordCountMax } = this.#applyConfig(hosted, queue)
-      isPrompt = queueDoneJobs === 'delete' && recordCountMax >= 0
-      const countMin = isPrompt ? Math.max(1, recordCountMax * PROMPT_DELETION_PART) : 1
+      isBounded = queueDoneJobs === 'delete' && recordCountMax >= 0
+      const countMin = isBounded ? Math.max(1, recordCountMax * BOUNDED_DELETION_FRACTION) : 1
       const deletedEnds = hosted.followed.partitions.map(({ partition }) => hosted.deletedEnds[partition] ?? 0)
       const hasDone = queue.firstOpenOffsets().some((offset, partition) => offset - deletedEnds[partition]! >= countMin)
       if (queueDoneJobs === 'delete' && hasDone && !queue.isClosed) {
@@ -331,7 +331,7 @@ export class QueueHost {
       // The deletion is retried soon.
       if (!isStratalogError(error)) warn(error, 'finished jobs could not be deleted')
     }
-    hosted.nextDeletionMs = nowMs + (isPrompt ? PROMPT_DELETION_MS : DELETION_MS)
+    hosted.nextDeletionMs = nowMs + (isBounded ? BOUNDED_DELETION_MS : DELETION_MS)
   }
 }
 

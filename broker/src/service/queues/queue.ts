@@ -262,13 +262,13 @@ export class Queue {
   ): Promise<readonly (StratalogError | null)[]> {
     const nowMs = this.#timer.nowMs()
     const errors = results.map(
-      (result) => this.#refusalOf(result) ?? this.#dispatch.settle(result, nowMs, mayDeadLetter),
+      (result) => this.#stagingErrorOf(result) ?? this.#dispatch.settle(result, nowMs, mayDeadLetter),
     )
     await this.#saved()
     return errors
   }
 
-  #refusalOf({ outcome }: JobResult): StratalogError | null {
+  #stagingErrorOf({ outcome }: JobResult): StratalogError | null {
     const { active, groupId } = this.#options
     return outcome.kind === 'stage' ? active.stagedJobs.check(groupId, outcome.transaction) : null
   }

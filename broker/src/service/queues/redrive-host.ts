@@ -108,7 +108,7 @@ export class RedriveHost {
       if (found.push({ id, letter: { partition, offset }, job }) === round.count) break
     }
     if (found.length === 0) return { redrivenCount: 0, bytes: 0, nextId: null }
-    const moves = await this.#fitting(topic, await withExistingGroups(this.#options.coordinators, topic, found))
+    const moves = await this.#movesThatFit(topic, await withExistingGroups(this.#options.coordinators, topic, found))
     const letters = await host.openToWork(name)
     await this.#write(topic, moves)
     await letters.removeJobs(moves.map(({ letter }) => letter))
@@ -132,7 +132,7 @@ export class RedriveHost {
   }
 
   /** Returns the leading moves that fit within `queue.max.records`. Errors: QUEUE_FULL. */
-  async #fitting(topic: TopicImage, moves: readonly Move[]): Promise<readonly Move[]> {
+  async #movesThatFit(topic: TopicImage, moves: readonly Move[]): Promise<readonly Move[]> {
     const { topicDefaults } = this.#options
     const { recordCountMax } = resolveTopicConfig(topic.configs, topicDefaults)
     if (recordCountMax < 0) return moves

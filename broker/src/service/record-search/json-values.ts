@@ -11,20 +11,20 @@ export function* valuesAt(text: string, path: string): Generator<string, void, u
   const value = text.trim()
   if (value.startsWith('{')) {
     for (const member of jsonMembers(value)) {
-      if (member.name === path) yield* ends(member.text)
+      if (member.name === path) yield* valueAndItems(member.text)
       else if (path.startsWith(`${member.name}.`)) yield* valuesAt(member.text, path.slice(member.name.length + 1))
     }
   } else if (value.startsWith('[')) {
     const [, number = '', rest] = /^(\d+)(?:\.(.*))?$/s.exec(path) ?? []
     for (const [index, item] of jsonItems(value).entries()) {
-      if (String(index) === number) yield* rest === undefined ? ends(item) : valuesAt(item, rest)
+      if (String(index) === number) yield* rest === undefined ? valueAndItems(item) : valuesAt(item, rest)
       // A nested array is reachable only by its index.
       else if (item.startsWith('{')) yield* valuesAt(item, path)
     }
   }
 }
 
-function* ends(text: string): Generator<string, void, undefined> {
+function* valueAndItems(text: string): Generator<string, void, undefined> {
   yield text
   if (text.startsWith('[')) yield* jsonItems(text)
 }

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { isUnknownRequest, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
-import { LEADERLESS, type LeaderErrors } from '../leader-errors.ts'
+import { LEADERLESS_ERRORS, type LeaderErrors } from '../leader-errors.ts'
 
 export interface LeaderQueriesOptions {
   readonly requests: Pick<PeerRequests, 'send' | 'serve'>
@@ -21,7 +21,7 @@ export interface TargetPartition {
 }
 
 /** The time to wait for a leader, and the retry interval. */
-const ELECTION_MS = 3_000
+const RETRY_TIMEOUT_MS = 3_000
 const RETRY_MS = 100
 
 export class LeaderQueries {
@@ -47,10 +47,10 @@ export class LeaderQueries {
       return execute(query)
     })
     return async (query, waitMs = 0) => {
-      const endMs = performance.now() + (waitMs || ELECTION_MS)
+      const endMs = performance.now() + (waitMs || RETRY_TIMEOUT_MS)
       for (;;) {
         const found = await this.#runOnLeader(query, type, execute, waitMs)
-        if (!isStratalogError(found) || !LEADERLESS.has(found.code) || performance.now() >= endMs) return found
+        if (!isStratalogError(found) || !LEADERLESS_ERRORS.has(found.code) || performance.now() >= endMs) return found
         await pause(RETRY_MS)
       }
     }
@@ -69,12 +69,16 @@ export class LeaderQueries {
       return await requests.send(leaderId, type, query, waitMs + type.timeoutMs)
     } catch (error) {
       const isOlder = leaderId !== null && isUnknownRequest(error, type)
-      return isOlder ? olderLeader(leaderId, query, error) : errorOf(error)
+      return isOlder ? olderLeaderError(leaderId, query, error) : errorOf(error)
     }
   }
 }
 
-function olderLeader(leaderId: number, { topic, partition }: TargetPartition, cause: StratalogError): StratalogError {
+function olderLeaderError(
+  leaderId: number,
+  { topic, partition }: TargetPartition,
+  cause: StratalogError,
+): StratalogError {
   const text = `broker ${leaderId} leads ${topic}-${partition} and runs an older release, which does not support this query`
   return new StratalogError('INVALID_REQUEST', text, { cause, hint: 'Upgrade that broker.', topic, partition })
 }

@@ -158,13 +158,13 @@ export class LiveRecords {
 
   #event(found: readonly Match[]): LiveEvent {
     const committedCount = this.#committedCount
-    const examinedShare = (committedCount - this.#skippedCount) / committedCount
+    const examinedFraction = (committedCount - this.#skippedCount) / committedCount
     this.#committedCount = 0
     this.#skippedCount = 0
     const step = Math.max(1, found.length / EVENT_RECORDS_MAX)
     const count = Math.min(found.length, EVENT_RECORDS_MAX)
     const records = Array.from({ length: count }, (_, i) => found[Math.floor(i * step)]!)
-    return { records, committedCount, share: (examinedShare * count) / found.length }
+    return { records, committedCount, share: (examinedFraction * count) / found.length }
   }
 }
 

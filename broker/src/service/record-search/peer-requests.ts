@@ -6,7 +6,7 @@ import { type BodyCodec, jsonBody, type PeerRequestType } from '../../peer/peer-
 import { decodeRecords, encodeRecords, type PlainRecord } from '../plain-records/record-messages.ts'
 import type { ActivityQuery, PartitionActivity } from './activity.ts'
 import type { PartitionQuery } from './partition-search.ts'
-import type { RecordAddress, RecordFacts } from './record-facts.ts'
+import type { RecordAddress, RecordDetails } from './record-facts.ts'
 import type { ScanResult } from './search-progress.ts'
 
 const nullable = <Value>(type: v.Type<Value>): v.Type<Value | null> => v.union(type, v.null())
@@ -38,7 +38,7 @@ function plainRecord({ offset, timestamp, key, value, headers }: LogRecord): Pla
   return { offset, timestampMs: timestamp, key, value, headers: [...headers] }
 }
 
-const findingsBody = headAndRecords(
+const scanResultBody = headAndRecords(
   v.object({
     startOffset: v.number(),
     recordCount: v.number(),
@@ -74,7 +74,7 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
     encode: (findings) => {
       if (findings === null) return Buffer.alloc(0)
       const { matches, problem, ...rest } = findings
-      return findingsBody.encode({
+      return scanResultBody.encode({
         head: {
           ...rest,
           problem: problem && { code: problem.code, message: problem.message },
@@ -85,7 +85,7 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
     },
     decode: (bytes) => {
       if (bytes.length === 0) return null
-      const { head, records } = findingsBody.decode(bytes)
+      const { head, records } = scanResultBody.decode(bytes)
       const { problem, valueBytes, ...rest } = head
       return {
         ...rest,
@@ -96,7 +96,7 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
   },
 }
 
-const factsBody = headAndRecords(
+const recordDetailsBody = headAndRecords(
   v.object({
     valueBytes: nullable(v.number()),
     previousOffset: nullable(v.number()),
@@ -113,14 +113,14 @@ const factsBody = headAndRecords(
   }),
 )
 
-export const DESCRIBE_RECORD: PeerRequestType<RecordAddress, RecordFacts> = {
+export const DESCRIBE_RECORD: PeerRequestType<RecordAddress, RecordDetails> = {
   kind: 'describe-record',
   timeoutMs: 5000,
   request: jsonBody(v.object({ ...partitionFields, offset: v.number() })),
   response: {
-    encode: ({ record, ...head }) => factsBody.encode({ head, records: [record] }),
+    encode: ({ record, ...head }) => recordDetailsBody.encode({ head, records: [record] }),
     decode: (bytes) => {
-      const { head, records } = factsBody.decode(bytes)
+      const { head, records } = recordDetailsBody.decode(bytes)
       return { ...head, record: records[0]! }
     },
   },

@@ -12,7 +12,7 @@ export interface RecordAddress extends TargetPartition {
   readonly offset: number
 }
 
-export interface BatchFacts {
+export interface BatchDetails {
   readonly baseOffset: number
   readonly lastOffset: number
   readonly recordCount: number
@@ -22,8 +22,8 @@ export interface BatchFacts {
   readonly producerId: number | null
 }
 
-export interface RecordFacts extends FoundRecord {
-  readonly batch: BatchFacts
+export interface RecordDetails extends FoundRecord {
+  readonly batch: BatchDetails
   /** The offsets of the previous and next records; null if there is none. */
   readonly previousOffset: number | null
   readonly nextOffset: number | null
@@ -44,7 +44,7 @@ interface RecordLookup {
  * Errors: RESOURCE_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of the
  * partition.
  */
-export async function describeRecord(wanted: RecordAddress, options: PartitionSearchOptions): Promise<RecordFacts> {
+export async function describeRecord(wanted: RecordAddress, options: PartitionSearchOptions): Promise<RecordDetails> {
   const { topic, partition, offset } = wanted
   const topicId = Buffer.from(wanted.topicId, 'hex')
   const start = { topic, partition, topicId, offset, endOffset: 0, lastEpoch: 0, anyReplica: false, isReplay: false }
@@ -57,8 +57,8 @@ export async function describeRecord(wanted: RecordAddress, options: PartitionSe
   if (header === null || target.found === null) throw noRecord(wanted, target.nextOffset)
   return {
     ...target.found,
-    batch: factsOf(header),
-    previousOffset: target.previousOffset ?? (await lastBefore(wanted, header.baseOffset, options)),
+    batch: batchDetailsOf(header),
+    previousOffset: target.previousOffset ?? (await lastOffsetBefore(wanted, header.baseOffset, options)),
     nextOffset: target.nextOffset,
   }
 }
@@ -81,7 +81,7 @@ function examine(record: LogRecord, offset: number, target: RecordLookup): void 
   else target.nextOffset ??= record.offset
 }
 
-async function lastBefore(
+async function lastOffsetBefore(
   target: RecordAddress,
   endOffset: number,
   options: PartitionSearchOptions,
@@ -96,7 +96,7 @@ async function lastBefore(
   }
 }
 
-function factsOf(header: BatchHeader): BatchFacts {
+function batchDetailsOf(header: BatchHeader): BatchDetails {
   const { baseOffset, lastOffset, recordCount, sizeBytes, codec, leaderEpoch, producerId } = header
   return { baseOffset, lastOffset, recordCount, bytes: sizeBytes, compression: codec, leaderEpoch, producerId }
 }

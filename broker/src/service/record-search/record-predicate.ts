@@ -20,7 +20,7 @@ const ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[] = ['offset
 export function mayHaveMatches(terms: readonly Term[], partition: number): boolean {
   return terms.every((term) => {
     if (term.kind !== 'condition' || term.subject.kind !== 'partition') return true
-    return isMet(term, [{ text: String(partition), isText: false }])
+    return satisfiesCondition(term, [{ text: String(partition), isText: false }])
   })
 }
 
@@ -65,13 +65,13 @@ function testOf(term: Term): Test {
     case 'partition':
       return () => true
     case 'offset':
-      return ({ record }) => isMet(term, [{ text: String(record.offset), isText: false }])
+      return ({ record }) => satisfiesCondition(term, [{ text: String(record.offset), isText: false }])
     case 'key':
-      return ({ record }) => isMet(term, textsOf([record.key]))
+      return ({ record }) => satisfiesCondition(term, textsOf([record.key]))
     case 'header': {
       const { name } = subject
       return ({ record }) =>
-        isMet(term, textsOf(record.headers.flatMap(({ key, value }) => (key === name ? value : []))))
+        satisfiesCondition(term, textsOf(record.headers.flatMap(({ key, value }) => (key === name ? value : []))))
     }
     case 'field': {
       const { name } = subject
@@ -80,7 +80,7 @@ function testOf(term: Term): Test {
         const { valueText } = searched
         // Skip parsing if the text lacks the name. It may still match with an escaped spelling or as an array index.
         const mayHaveName = valueText.includes(lastName) || valueText.includes('\\u') || /^\d+$/.test(lastName)
-        return mayHaveName && searched.isJson && isMet(term, jsonCandidates(valueText, name))
+        return mayHaveName && searched.isJson && satisfiesCondition(term, jsonCandidates(valueText, name))
       }
     }
   }
@@ -117,7 +117,7 @@ function* jsonCandidates(text: string, path: string): Generator<Candidate, void,
 }
 
 /** `!=` holds if a value exists and none is equal. Other operators hold if any value satisfies them. */
-function isMet(condition: Condition, candidates: Iterable<Candidate>): boolean {
+function satisfiesCondition(condition: Condition, candidates: Iterable<Candidate>): boolean {
   const { comparison } = condition
   if (comparison !== '=' && comparison !== '!=') {
     for (const candidate of candidates) if (isInOrder(condition, comparison, candidate)) return true

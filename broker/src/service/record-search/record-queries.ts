@@ -11,7 +11,7 @@ import { type ActivityQuery, type PartitionActivity, partitionActivity } from '.
 import { LeaderQueries, type LeaderQueriesOptions } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
 import { DESCRIBE_RECORD, PARTITION_ACTIVITY, SEARCH_PARTITION } from './peer-requests.ts'
-import { describeRecord, type RecordAddress, type RecordFacts } from './record-facts.ts'
+import { describeRecord, type RecordAddress, type RecordDetails } from './record-facts.ts'
 import { countsOf, type TopicActivity, timesBetween } from './topic-activity.ts'
 import { type SearchRequest, type SearchResponse, TopicSearch } from './topic-search.ts'
 
@@ -26,7 +26,7 @@ export interface PartialActivity extends TopicActivity {
 }
 
 /** Maximum timestamp lookups per response across all partitions, because each may read from disk. */
-const TIMES_MAX = 4_000
+const TIMESTAMP_LOOKUPS_MAX = 4_000
 const CONCURRENT_LEADER_QUERIES = 8
 /**
  * Maximum concurrent queries of each kind on a leader, across all clients and brokers. The limit exists because each
@@ -37,7 +37,7 @@ const CONCURRENT_QUERIES_MAX = 4
 export class RecordQueries {
   readonly #options: RecordQueriesOptions
   readonly #search: TopicSearch
-  readonly #describe: (address: RecordAddress) => Promise<RecordFacts | StratalogError>
+  readonly #describe: (address: RecordAddress) => Promise<RecordDetails | StratalogError>
   readonly #activity: (query: ActivityQuery) => Promise<PartitionActivity | StratalogError>
 
   constructor(options: RecordQueriesOptions) {
@@ -65,7 +65,7 @@ export class RecordQueries {
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; those of {@link describeRecord}. */
-  async describe(name: string, partition: number, offset: number): Promise<RecordFacts> {
+  async describe(name: string, partition: number, offset: number): Promise<RecordDetails> {
     const topic = this.#topic(name)
     orThrow(findPartition(topic, partition))
     return orThrow(await this.#describe({ topic: name, topicId: topic.topicId, partition, offset }))
@@ -87,7 +87,7 @@ export class RecordQueries {
     }
     const startAtMs = Math.min(...starts)
     const endAtMs = Math.max(startAtMs, nowMs)
-    const buckets = Math.max(1, Math.min(bucketCount, Math.floor(TIMES_MAX / topic.partitions.length)))
+    const buckets = Math.max(1, Math.min(bucketCount, Math.floor(TIMESTAMP_LOOKUPS_MAX / topic.partitions.length)))
     const { found, problems } = await this.#activities(topic, timesBetween(startAtMs, endAtMs, buckets))
     return { startAtMs, endAtMs, counts: countsOf(found, buckets), problems }
   }

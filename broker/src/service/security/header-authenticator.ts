@@ -112,7 +112,7 @@ export class HeaderAuthenticator {
     try {
       if (scheme === '') throw new AuthenticationError('the authorization header must be "Basic ..." or "Bearer ..."')
       if (!this.#logins.mechanismsFor(caller.connection).includes(mechanism)) {
-        throw new AuthenticationError(refusalOf(mechanism, caller.connection))
+        throw new AuthenticationError(rejectionMessageOf(mechanism, caller.connection))
       }
       const login = mechanism === 'PLAIN' ? await this.#byPassword(value) : await this.#logins.byToken(value)
       return this.#logins.admitted(caller, login)
@@ -134,7 +134,7 @@ export class HeaderAuthenticator {
   }
 }
 
-function refusalOf(mechanism: Mechanism, connection: ClientConnection): string {
+function rejectionMessageOf(mechanism: Mechanism, connection: ClientConnection): string {
   if (mechanism !== 'PLAIN') return 'tokens are not accepted here'
   return isPrivate(connection) ? 'passwords are not accepted here' : 'passwords are accepted over TLS only'
 }

@@ -5,7 +5,7 @@ import type { Mechanism } from '../../security/sasl-exchange.ts'
 import type { UserPasswords } from '../../security/user-passwords.ts'
 import type { Principal } from '../request-context.ts'
 
-export interface SessionFacts {
+export interface SessionProperties {
   readonly principal: Principal
   /** Null = not authenticated. */
   readonly mechanism: Mechanism | 'certificate' | null
@@ -28,19 +28,19 @@ export class Session {
   readonly endsAtMs: number | null
   readonly credential: Credential | null
   readonly #isLoggedOut: (() => boolean) | null
-  readonly #facts: SessionFacts
+  readonly #properties: SessionProperties
   readonly #passwords: UserPasswords
   readonly #clock: Pick<Clock, 'nowMs'>
   /** The version of the credentials against which the user's credential was last checked. */
   #checkedVersion: object | null = null
 
-  constructor(facts: SessionFacts, passwords: UserPasswords, clock: Pick<Clock, 'nowMs'>) {
+  constructor(facts: SessionProperties, passwords: UserPasswords, clock: Pick<Clock, 'nowMs'>) {
     this.principal = facts.principal
     this.mechanism = facts.mechanism
     this.endsAtMs = facts.endsAtMs
     this.credential = facts.credential
     this.#isLoggedOut = facts.isLoggedOut ?? null
-    this.#facts = facts
+    this.#properties = facts
     this.#passwords = passwords
     this.#clock = clock
   }
@@ -51,9 +51,9 @@ export class Session {
    * `connections.max.reauth.ms` would be revoked although its credentials are valid.
    */
   forRequest(): Session {
-    const { renewedEndMs } = this.#facts
+    const { renewedEndMs } = this.#properties
     if (renewedEndMs === undefined) return this
-    return new Session({ ...this.#facts, endsAtMs: renewedEndMs() }, this.#passwords, this.#clock)
+    return new Session({ ...this.#properties, endsAtMs: renewedEndMs() }, this.#passwords, this.#clock)
   }
 
   /** The time until the session expires; null for no limit. */

@@ -96,10 +96,13 @@ export class ShareHost {
     const member = group.members.heartbeat(request, clock.monotonicMs())
     if (member instanceof StratalogError) throw member
     try {
-      const own = shareGroupConfig(await this.#settingsOf(groupId))
-      const sessionTimeoutMs = own.sessionTimeoutMs ?? coordinator.config.sessionTimeoutMs
+      const groupConfig = shareGroupConfig(await this.#settingsOf(groupId))
+      const sessionTimeoutMs = groupConfig.sessionTimeoutMs ?? coordinator.config.sessionTimeoutMs
       const intervalMaxMs = Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN)
-      const heartbeatIntervalMs = Math.min(own.heartbeatIntervalMs ?? coordinator.heartbeatIntervalMs, intervalMaxMs)
+      const heartbeatIntervalMs = Math.min(
+        groupConfig.heartbeatIntervalMs ?? coordinator.heartbeatIntervalMs,
+        intervalMaxMs,
+      )
       if (member === null) return { member, heartbeatIntervalMs, sessionTimeoutMs }
       group.members.expireAt(memberId, clock.monotonicMs() + sessionTimeoutMs)
       if (request.memberEpoch === JOIN_EPOCH) await this.#assertNoConsumerGroup(groupId)

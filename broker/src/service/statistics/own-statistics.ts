@@ -5,7 +5,7 @@ import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-confi
 import type { Partition } from '../../partition/partition.ts'
 import type { BrokerTraffic, SampledCounts } from '../../partition/traffic.ts'
 import {
-  type BrokerFigures,
+  type BrokerStatistics,
   EXPIRING_BYTES,
   LEADER_LOG,
   type LeaderLog,
@@ -13,7 +13,7 @@ import {
   type PartitionRow,
   type RetentionQuery,
   rowOf,
-  TOPIC_FIGURES,
+  TOPIC_STATISTICS,
   type TopicRow,
 } from './peer-requests.ts'
 import { TopicSum } from './topic-sum.ts'
@@ -33,13 +33,13 @@ export class OwnStatistics {
   readonly rates: TrafficRates
   readonly #options: OwnStatisticsOptions
   /** Cached for {@link CACHE_TTL_MS}. */
-  #figures: BrokerFigures | null = null
+  #cachedStatistics: BrokerStatistics | null = null
 
   constructor(options: OwnStatisticsOptions) {
     this.#options = options
     const { requests, clock } = options
     this.rates = new TrafficRates(clock.monotonicMs())
-    requests.serve(TOPIC_FIGURES, () => this.#topicFigures())
+    requests.serve(TOPIC_STATISTICS, () => this.#topicStatistics())
     requests.serve(PARTITION_RATES, ({ topicId }) => this.#partitionRates(topicId))
     requests.serve(LEADER_LOG, ({ topicId, partition }) => this.#leaderLog(topicId, partition))
     requests.serve(EXPIRING_BYTES, (query) => this.#expiringBytes(query))
@@ -51,8 +51,8 @@ export class OwnStatistics {
     for (const { traffic } of this.#options.registry.all()) yield traffic
   }
 
-  #topicFigures(): BrokerFigures {
-    if (this.#figures !== null) return this.#figures
+  #topicStatistics(): BrokerStatistics {
+    if (this.#cachedStatistics !== null) return this.#cachedStatistics
     const { clock } = this.#options
     const nowMs = clock.monotonicMs()
     const mark = this.rates.baseline(nowMs)
@@ -67,12 +67,12 @@ export class OwnStatistics {
       sum.add(partition, this.rates.since(mark, partition.traffic, nowMs))
     }
     if (sum?.isEmpty === false) topics.push(sum.row())
-    this.#figures = { rates: rowOf(this.rates.since(mark, this.#options.traffic, nowMs)), topics }
+    this.#cachedStatistics = { rates: rowOf(this.rates.since(mark, this.#options.traffic, nowMs)), topics }
     clock.schedule(CACHE_TTL_MS, () => {
-      this.#figures = null
+      this.#cachedStatistics = null
     })
     if (this.rates.isRecentDue(nowMs)) this.rates.renew('recent', this.counts(), nowMs)
-    return this.#figures
+    return this.#cachedStatistics
   }
 
   #partitionRates(topicId: string): readonly PartitionRow[] {

@@ -29,7 +29,7 @@ export type TopicRow = readonly [
   ...rates: RateRow,
 ]
 
-export interface BrokerFigures {
+export interface BrokerStatistics {
   /** Client traffic, excluding internal topics. */
   readonly rates: RateRow
   /** One row for each topic in which the broker leads a partition or serves client traffic. */
@@ -39,7 +39,7 @@ export interface BrokerFigures {
 const rateRow: v.Type<RateRow> = v.tuple([number, number, number])
 
 /** A broker's statistics for each topic. */
-export const TOPIC_FIGURES: PeerRequestType<null, BrokerFigures> = {
+export const TOPIC_STATISTICS: PeerRequestType<null, BrokerStatistics> = {
   kind: 'topic-figures',
   timeoutMs,
   request: EMPTY_BODY,

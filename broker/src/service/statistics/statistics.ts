@@ -16,13 +16,13 @@ import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { OwnStatistics, type OwnStatisticsOptions } from './own-statistics.ts'
 import {
-  type BrokerFigures,
+  type BrokerStatistics,
   EXPIRING_BYTES,
   LEADER_LOG,
   type LeaderLog,
   PARTITION_RATES,
   type RateRow,
-  TOPIC_FIGURES,
+  TOPIC_STATISTICS,
 } from './peer-requests.ts'
 import { NO_TRAFFIC, type Rates, sumOfRates } from './traffic-rates.ts'
 
@@ -30,7 +30,7 @@ export interface StatisticsOptions extends OwnStatisticsOptions {
   readonly cluster: Pick<ClusterView, 'liveness' | 'leaderOf' | 'leaderRequests'>
 }
 
-export interface TopicFigures {
+export interface TopicStatistics {
   /** Null if a broker that may lead some of its partitions does not respond. */
   readonly rates: Rates | null
   /** The size on the leaders; null if one of them is unknown. */
@@ -39,8 +39,8 @@ export interface TopicFigures {
   readonly hasProblem: boolean
 }
 
-interface Gathered {
-  readonly brokers: ReadonlyMap<number, BrokerFigures | null>
+interface ClusterStatistics {
+  readonly brokers: ReadonlyMap<number, BrokerStatistics | null>
   /** By topic id. */
   readonly topics: ReadonlyMap<string, TopicSum>
   readonly isComplete: boolean
@@ -60,9 +60,9 @@ const EMPTY_SUM: TopicSum = { leaderCount: 0, logBytes: 0, faultyCount: 0, rates
 export class Statistics {
   readonly own: OwnStatistics
   readonly #options: StatisticsOptions
-  #gathered: Gathered | null = null
+  #gathered: ClusterStatistics | null = null
   #isStale = false
-  #gathering: Promise<Gathered> | null = null
+  #gathering: Promise<ClusterStatistics> | null = null
 
   constructor(options: StatisticsOptions) {
     this.#options = options
@@ -70,15 +70,15 @@ export class Statistics {
   }
 
   /** Returns a function that looks up the statistics of a topic. They may be a few seconds old. */
-  async topics(): Promise<(topicId: string, partitionCount: number) => TopicFigures> {
+  async topics(): Promise<(topicId: string, partitionCount: number) => TopicStatistics> {
     const { topics, isComplete } = await this.#gather()
     return (topicId, partitionCount) => {
       const { leaderCount, logBytes, faultyCount, rates } = topics.get(topicId) ?? EMPTY_SUM
-      const isWhole = leaderCount >= partitionCount
+      const hasAllLeaders = leaderCount >= partitionCount
       return {
-        rates: isWhole || isComplete ? rates : null,
-        logBytes: isWhole ? logBytes : null,
-        hasProblem: faultyCount > 0 || (!isWhole && this.#isLeaderless(topicId, partitionCount)),
+        rates: hasAllLeaders || isComplete ? rates : null,
+        logBytes: hasAllLeaders ? logBytes : null,
+        hasProblem: faultyCount > 0 || (!hasAllLeaders && this.#isLeaderless(topicId, partitionCount)),
       }
     }
   }
@@ -139,7 +139,7 @@ export class Statistics {
     return sum
   }
 
-  async #gather(): Promise<Gathered> {
+  async #gather(): Promise<ClusterStatistics> {
     if (this.#gathered === null || this.#isStale) {
       this.#gathering ??= this.#refresh().finally(() => {
         this.#gathering = null
@@ -148,9 +148,9 @@ export class Statistics {
     return this.#gathered ?? (await this.#gathering!)
   }
 
-  async #refresh(): Promise<Gathered> {
+  async #refresh(): Promise<ClusterStatistics> {
     const { clock } = this.#options
-    const gathered = summed(await this.#queryAll(TOPIC_FIGURES, null))
+    const gathered = summed(await this.#queryAll(TOPIC_STATISTICS, null))
     const ifLast = (act: () => void) => () => {
       if (this.#gathered === gathered) act()
     }
@@ -183,7 +183,7 @@ export class Statistics {
   }
 }
 
-function summed(brokers: ReadonlyMap<number, BrokerFigures | null>): Gathered {
+function summed(brokers: ReadonlyMap<number, BrokerStatistics | null>): ClusterStatistics {
   const topics = new Map<string, TopicSum>()
   let isComplete = true
   for (const figures of brokers.values()) {

@@ -143,7 +143,7 @@ export class TopicApi {
   readonly #watchers = new Set<() => void>()
   #stopWatching: ReadonlyArray<() => void> = []
   #isNotifying = false
-  #lastLeadership = 0
+  #lastLeadershipHash = 0
   /** When watchers were last notified, as `Clock.monotonicMs`. */
   #notifiedMs = Number.NEGATIVE_INFINITY
 
@@ -357,8 +357,8 @@ export class TopicApi {
       const isServing = partition.isServing ? 1 : 0
       for (const value of [leaderId ?? -1, leaderEpoch, isServing]) leadership = (Math.imul(leadership, 31) + value) | 0
     }
-    if (leadership !== this.#lastLeadership) this.#notify()
-    this.#lastLeadership = leadership
+    if (leadership !== this.#lastLeadershipHash) this.#notify()
+    this.#lastLeadershipHash = leadership
   }
 
   #changeAs<Result>(context: RequestContext, change: () => Promise<Result>): Promise<Result> {

@@ -12,7 +12,7 @@ import type { AccessControl } from '../../security/access-control.ts'
 import type { GroupApi } from '../groups/group-api.ts'
 import { isStuck } from '../health/group-problems.ts'
 import type { RequestContext } from '../request-context.ts'
-import type { Statistics, TopicFigures } from '../statistics/statistics.ts'
+import type { Statistics, TopicStatistics } from '../statistics/statistics.ts'
 import type { TopicDescription } from './topic-api.ts'
 import type { TopicLookup } from './topic-lookup.ts'
 
@@ -36,7 +36,7 @@ export interface TopicReader {
   readonly isStuck: boolean
 }
 
-export interface ListedTopic extends TopicFigures {
+export interface ListedTopic extends TopicStatistics {
   readonly name: string
   readonly topicId: string
   readonly isInternal: boolean
@@ -134,7 +134,7 @@ export class TopicList {
 
   async #describer(context: RequestContext): Promise<(topic: KnownTopic) => ListedTopic> {
     const { access, statistics, topicDefaults } = this.#options
-    const [figures, readers] = await Promise.all([statistics.topics(), this.#readers(context)])
+    const [statisticsOf, readers] = await Promise.all([statistics.topics(), this.#readers(context)])
     return ({ name, topicId, partitions, configs }) => {
       const { retentionMs, cleanupPolicy } = resolveTopicConfig(configs, topicDefaults)
       const hasRetention = retentionMs >= 0 && retentionMs < Number.MAX_SAFE_INTEGER
@@ -148,7 +148,7 @@ export class TopicList {
         retentionMs: mayDescribeConfigs && hasRetention ? retentionMs : null,
         cleanupPolicy: mayDescribeConfigs ? cleanupPolicy : '',
         groups: readers.get(name) ?? [],
-        ...figures(topicId, partitions.length),
+        ...statisticsOf(topicId, partitions.length),
       }
     }
   }

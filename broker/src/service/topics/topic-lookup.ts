@@ -17,19 +17,19 @@ export class TopicLookup {
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   async topic(name: string): Promise<TopicImage> {
     if (!this.#image().topicsByName.has(name)) await this.catchUp()
-    return found(findTopic(this.#image(), name))
+    return orThrow(findTopic(this.#image(), name))
   }
 
   /** Errors: UNKNOWN_TOPIC_ID. @param topicId 32 hexadecimal digits. */
   async topicOfId(topicId: string): Promise<TopicImage> {
     if (!this.#image().topicsById.has(topicId)) await this.catchUp()
-    return found(this.#image().topicsById.get(topicId) ?? unknownTopicId(topicId))
+    return orThrow(this.#image().topicsById.get(topicId) ?? unknownTopicId(topicId))
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   async partition(name: string, partition: number): Promise<PartitionImage & { readonly topicId: string }> {
     const topic = await this.topic(name)
-    return { ...found(findPartition(topic, partition)), topicId: topic.topicId }
+    return { ...orThrow(findPartition(topic, partition)), topicId: topic.topicId }
   }
 
   /**
@@ -45,7 +45,7 @@ export function unknownTopicId(topicId: string): StratalogError {
   return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
 }
 
-function found<Value>(value: Value | StratalogError): Value {
+function orThrow<Value>(value: Value | StratalogError): Value {
   if (value instanceof StratalogError) throw value
   return value
 }

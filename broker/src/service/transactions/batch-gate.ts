@@ -10,7 +10,7 @@ import { findPartition, findTopic } from '../../controller/commands.ts'
 import type { TranslateRequest } from '../../coordinator/transactions/transaction-requests.ts'
 import { participantKey, type TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { OrderedResults } from '../../runtime/ordered-results.ts'
@@ -41,7 +41,7 @@ export interface TransactionalBatch {
 /** Size of a batch header that includes the producer fields. */
 const HEADER_BYTES = 61
 /** Maximum time that a batch waits for the previous transaction's marker. */
-const HOLD_MS = 1000
+const MARKER_WAIT_MS_MAX = 1000
 const POLL_MS = 1
 const SEQUENCE_MODULUS = 2 ** 31
 
@@ -83,7 +83,7 @@ export class BatchGate {
     { transactionalId, topic, partition, batch, isOlder }: TransactionalBatch,
   ): StratalogError | null | Promise<StratalogError | null> {
     const { access, image, joins } = this.#options
-    if (isInternalTopic(topic)) return internalTopic(topic)
+    if (isInternalTopic(topic)) return internalTopicError(topic)
     const refusal =
       access.refusal(context, 'write', 'transactional-id', transactionalId) ??
       access.refusal(context, 'write', 'topic', topic)
@@ -137,7 +137,7 @@ export class BatchGate {
   /** Waits for the marker of the producer's previous transaction. Until then, the partition rejects the next one. */
   async #awaitMarker(topic: string, partition: number, transaction: TransactionId): Promise<null> {
     const { registry, clock } = this.#options
-    const endMs = clock.monotonicMs() + HOLD_MS
+    const endMs = clock.monotonicMs() + MARKER_WAIT_MS_MAX
     for (let waitMs = POLL_MS; clock.monotonicMs() + waitMs <= endMs; waitMs *= 2) {
       const replica = registry.get(topic, partition)
       if (replica instanceof StratalogError) return null

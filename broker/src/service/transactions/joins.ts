@@ -25,7 +25,7 @@ import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { BatchedRequests } from './batched-requests.ts'
 import { JOIN_TRANSACTIONS, TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
-import { identityFault } from './producer-identity.ts'
+import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
@@ -36,12 +36,12 @@ export interface JoinsOptions {
 }
 
 /** Null = the participant has joined. */
-type Refusal = StratalogError | null
+type JoinError = StratalogError | null
 
 interface CachedTransaction extends TransactionId {
   readonly transactionalId: string
   /** The pending join of each participant, by participant key; null once the participant has joined. */
-  readonly joined: Map<string, Promise<Refusal> | null>
+  readonly joined: Map<string, Promise<JoinError> | null>
 }
 
 /**
@@ -67,7 +67,7 @@ export class Joins {
    * Returns null if the participant has already joined. Otherwise resolves with null once it has joined, or with the
    * error.
    */
-  join(transactionalId: string, transaction: TransactionId, participant: Participant): Promise<Refusal> | null {
+  join(transactionalId: string, transaction: TransactionId, participant: Participant): Promise<JoinError> | null {
     const joined = this.#joinedOf(transactionalId, transaction)
     const key = participantKey(participant)
     const known = joined?.get(key)
@@ -108,7 +108,7 @@ export class Joins {
     item: Item,
   ): Promise<Result | StratalogError> {
     const { clock, transactionLocator } = this.#options
-    const fault = identityFault(item.transactionalId, item.transaction)
+    const fault = checkProducerIdentity(item.transactionalId, item.transaction)
     if (fault !== null) return Promise.resolve(fault)
     const attempt = async (): Promise<Result | StratalogError> => {
       return await requests.enqueue(transactionLocator.coordinatorOf(item.transaction.producerId), item)

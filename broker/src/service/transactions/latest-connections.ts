@@ -7,7 +7,7 @@
 import { hostOf } from '../../config/host-port.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
 
-interface Latest {
+interface LatestConnection {
   readonly number: number
   /** Identifies the connection's client. */
   readonly name: string
@@ -19,7 +19,7 @@ const IDS_MAX = 10_000
 export class LatestConnections {
   /** Numbers the connections in the order of their first requests. */
   readonly #numbers = new WeakMap<ClientConnection, number>()
-  readonly #latest = new Map<string, Latest>()
+  readonly #latest = new Map<string, LatestConnection>()
   #lastNumber = 0
 
   /** Records that a request for the transactional id arrived on this connection. */

@@ -8,7 +8,7 @@ import { fencedByNewClient, unknownTransaction } from '../../coordinator/transac
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 
 /** Returns UNKNOWN_PRODUCER_ID or PRODUCER_FENCED, or null if the coordinator has to decide. */
-export function identityFault(transactionalId: string, transaction: TransactionId): StratalogError | null {
+export function checkProducerIdentity(transactionalId: string, transaction: TransactionId): StratalogError | null {
   const { producerId, producerEpoch } = transaction
   if (!Number.isSafeInteger(producerId) || producerId < 0) return unknownTransaction(transaction)
   return producerEpoch < 0 || producerEpoch > TRANSACTION_EPOCH_MAX

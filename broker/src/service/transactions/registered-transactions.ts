@@ -16,7 +16,7 @@ import { userOf } from '../user-of.ts'
 import type { Joins } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { JOIN_TRANSACTIONS } from './peer-requests.ts'
-import { identityFault } from './producer-identity.ts'
+import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import { runEach } from './run-each.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
@@ -95,7 +95,7 @@ export class RegisteredTransactions {
     outcome: Outcome,
   ): Promise<TransactionId> {
     const active = this.#activeFor(context, transactionalId)
-    orThrow(identityFault(transactionalId, transaction))
+    orThrow(checkProducerIdentity(transactionalId, transaction))
     const run = (): Promise<EndResponse> => {
       return active.run((shard, nowMs) => shard.registered.end({ transactionalId, transaction, outcome }, nowMs))
     }

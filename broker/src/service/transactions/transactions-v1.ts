@@ -6,7 +6,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCommand } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type { Outcome, Participant, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
-import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
+import { internalTopicError, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -16,7 +16,7 @@ import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { Joins } from './joins.ts'
 import type { LatestConnections } from './latest-connections.ts'
 import { TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
-import { identityFault } from './producer-identity.ts'
+import { checkProducerIdentity } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import { runEach } from './run-each.ts'
 
@@ -109,7 +109,7 @@ export class TransactionsV1 {
     const { access, lookup } = this.#options
     const refusal = access.refusal(context, 'write', 'topic', topic)
     if (refusal !== null) return refusal
-    if (isInternalTopic(topic)) return internalTopic(topic)
+    if (isInternalTopic(topic)) return internalTopicError(topic)
     const found = await resultOrError(() => lookup.partition(topic, partition))
     return isStratalogError(found) ? found : { kind: 'partition', topicId: found.topicId, partition }
   }
@@ -123,7 +123,7 @@ export class TransactionsV1 {
     command: TransactionCommand<StratalogError | null>,
   ): Promise<void> {
     const { transactions, clock } = this.#options
-    const fault = identityFault(transactionalId, transaction)
+    const fault = checkProducerIdentity(transactionalId, transaction)
     if (fault !== null) throw fault
     const run = async (): Promise<StratalogError | null> => {
       const active = transactions.activeOfId(transactionalId)

@@ -3,7 +3,7 @@ import { GroupsService, isStratalogError, type RpcMethod, type stratalog } from 
 import { WireClient } from './wire-client.ts'
 
 const DEADLINE_MS = 60_000
-const PAUSE_MS = 20
+const RETRY_BACKOFF_MS = 20
 
 /** A group's coordinator. */
 export interface FoundCoordinator {
@@ -89,7 +89,7 @@ export class GroupsClient implements Disposable {
         if (isStratalogError(error) && !error.retriable) throw error
         if (performance.now() >= deadlineMs) throw error
       }
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
+      await new Promise((resolve) => setTimeout(resolve, RETRY_BACKOFF_MS))
     }
   }
 }

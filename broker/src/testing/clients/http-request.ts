@@ -45,7 +45,7 @@ export function requestHttp(bootstrap: string, path: string, request: HttpReques
       response.once('error', reject)
       response.once('end', () => {
         const text = Buffer.concat(chunks).toString()
-        resolve({ status, headers, text, json: parsed(text) })
+        resolve({ status, headers, text, json: tryParseJson(text) })
       })
     })
     sent.once('error', reject)
@@ -58,7 +58,7 @@ export function basicLogin(user: string, password: string): Readonly<Record<stri
   return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
 }
 
-function parsed(text: string): HttpAnswer['json'] {
+function tryParseJson(text: string): HttpAnswer['json'] {
   try {
     return JSON.parse(text) as HttpAnswer['json']
   } catch {

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { type Api, type Draft, decodeResponse, encodeRequest, SIZE_BYTES } from '@stratalog/kafka'
 
-interface Waiting {
+interface ResponseWaiter {
   readonly take: (frame: Buffer) => void
   readonly fail: (error: Error) => void
 }
@@ -12,7 +12,7 @@ interface Waiting {
 export class KafkaWireClient implements Disposable {
   readonly socket: Socket
   readonly #clientId: string
-  readonly #waiting: Waiting[] = []
+  readonly #waiting: ResponseWaiter[] = []
   #received: Buffer = Buffer.alloc(0)
   #correlationId = 0
 

@@ -214,7 +214,7 @@ export class FakeNames {
   pathsIn(directory: string): Iterable<string> {
     if (this.#directories === null) {
       this.#directories = new Map()
-      for (const path of this.current.keys()) this.#list(path)
+      for (const path of this.current.keys()) this.#addToDirectoryCache(path)
     }
     return this.#directories.get(directory) ?? []
   }
@@ -285,15 +285,15 @@ export class FakeNames {
     if (isDirectoryRenamed) {
       this.#renamedDirectoryCount++
       this.#directories = null
-    } else if (change.kind === 'link') this.#list(change.path)
+    } else if (change.kind === 'link') this.#addToDirectoryCache(change.path)
     else {
       const gone = change.kind === 'unlink' ? change.path : change.from
       this.#directories?.get(parentOf(gone))?.delete(gone)
-      if (change.kind === 'rename') this.#list(change.to)
+      if (change.kind === 'rename') this.#addToDirectoryCache(change.to)
     }
   }
 
-  #list(path: string): void {
+  #addToDirectoryCache(path: string): void {
     const directories = this.#directories
     if (directories === null || path === '/') return
     const directory = parentOf(path)

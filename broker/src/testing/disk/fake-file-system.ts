@@ -68,17 +68,17 @@ export class FakeFileSystem implements FileSystem {
   #failingDatasyncs: string[] = []
   #heldSyncs: Promise<void> | null = null
   #openCount = 0
-  #syncs: SyncQueue | null = null
+  #syncQueue: SyncQueue | null = null
   /** Whether a write-back has failed since the last shared sync. The next shared sync reports the error. */
   #hasUnreportedError = false
 
   /** Routes syncs through a `SyncQueue`, as in a real broker. The queue can combine many into one shared sync. */
   shareSyncs(options: Omit<SyncQueueOptions, 'syncAll'>): void {
-    this.#syncs = new SyncQueue({ ...options, syncAll: () => this.#syncAll() })
+    this.#syncQueue = new SyncQueue({ ...options, syncAll: () => this.#syncAll() })
   }
 
   get queuesSyncs(): boolean {
-    return this.#syncs !== null
+    return this.#syncQueue !== null
   }
 
   get openCount(): number {
@@ -201,7 +201,7 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
-    await this.#turn('read')
+    await this.#awaitDisk('read')
     this.counters.opens++
     if (this.#names.current.get(path) === null) throw fileError('EISDIR', 'open', path)
     if (!this.#names.current.has(path)) {
@@ -215,13 +215,13 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async readDirectory(path: string): Promise<string[]> {
-    await this.#turn('read')
+    await this.#awaitDisk('read')
     this.#requireDirectory(path, 'scandir')
     return this.namesIn(path)
   }
 
   async makeDirectory(path: string): Promise<void> {
-    await this.#turn()
+    await this.#awaitDisk()
     if (path === '/' || this.#names.current.get(path) === null) return
     if (this.#names.current.has(path)) throw fileError('EEXIST', 'mkdir', path)
     await this.makeDirectory(parentOf(path))
@@ -230,14 +230,14 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async remove(path: string): Promise<void> {
-    await this.#turn('names')
+    await this.#awaitDisk('names')
     this.#file(path, 'unlink')
     this.#mutate(`remove ${path}`)
     this.#names.unlink(path)
   }
 
   async removeDirectory(path: string): Promise<void> {
-    await this.#turn('names')
+    await this.#awaitDisk('names')
     const removed = [...this.#names.current.keys()].filter((name) => name === path || name.startsWith(`${path}/`))
     for (const name of removed.toReversed()) {
       this.#mutate(`remove ${name}`)
@@ -246,7 +246,7 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await this.#turn('names')
+    await this.#awaitDisk('names')
     if (!this.#names.current.has(from)) throw fileError('ENOENT', 'rename', from)
     this.#requireDirectory(parentOf(to), 'rename')
     this.#mutate(`rename ${from} ${to}`)
@@ -254,17 +254,17 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async exists(path: string): Promise<boolean> {
-    await this.#turn()
+    await this.#awaitDisk()
     return path === '/' || this.#names.current.has(path)
   }
 
   async size(path: string): Promise<number> {
-    await this.#turn()
+    await this.#awaitDisk()
     return this.#file(path, 'stat').content.length
   }
 
   async readFile(path: string): Promise<Buffer> {
-    await this.#turn('read')
+    await this.#awaitDisk('read')
     this.#injectFailure('read', path)
     const { content } = this.#file(path)
     this.counters.reads++
@@ -286,7 +286,7 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    await this.#turn('sync')
+    await this.#awaitDisk('sync')
     this.#requireDirectory(path, 'fsync')
     this.#injectFailure('sync', path)
     this.#mutate(`syncdir ${path}`)
@@ -295,14 +295,14 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async space(): Promise<DiskSpace | null> {
-    await this.#turn()
+    await this.#awaitDisk()
     const totalBytes = this.#diskBytes
     return totalBytes === Number.POSITIVE_INFINITY ? null : { freeBytes: this.#availableBytes(), totalBytes }
   }
 
   #disk(): HandleDisk {
     return {
-      turn: (operation, bytes) => this.#turn(operation, bytes),
+      turn: (operation, bytes) => this.#awaitDisk(operation, bytes),
       injectFailure: (operation, path) => this.#injectFailure(operation, path),
       read: (bytes) => {
         this.counters.reads++
@@ -310,11 +310,11 @@ export class FakeFileSystem implements FileSystem {
       },
       mutate: (operation) => this.#mutate(operation),
       nextSerial: () => this.#serial++,
-      queued: (sync) => this.#syncs?.register(sync) ?? sync,
+      queued: (sync) => this.#syncQueue?.register(sync) ?? sync,
       takeSpace: (bytes) => this.#takeSpace(bytes),
       sync: async (path) => {
         await this.#heldSyncs
-        await this.#turn('sync')
+        await this.#awaitDisk('sync')
         this.counters.syncs++
         this.#injectFailure('sync', path)
         const code = this.#failingDatasyncs.shift()
@@ -327,7 +327,7 @@ export class FakeFileSystem implements FileSystem {
   }
 
   async #syncAll(): Promise<boolean> {
-    await this.#turn()
+    await this.#awaitDisk()
     this.#mutate('syncfs')
     const serial = this.#serial - 1
     const inodes = [...this.#names.current.values()].filter((inode) => inode !== null)
@@ -338,7 +338,7 @@ export class FakeFileSystem implements FileSystem {
       for (const inode of inodes) inode.loseSilentlyUpTo(serial)
       throw error
     }
-    await this.#turn()
+    await this.#awaitDisk()
     if (this.#hasUnreportedError) {
       this.#hasUnreportedError = false
       throw fileError('EIO', 'syncfs', '/')
@@ -349,7 +349,7 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /** Makes an operation asynchronous and applies `pace`. Throws CrashError if the host has stopped. */
-  async #turn(operation: DiskOperation | null = null, bytes = 0): Promise<void> {
+  async #awaitDisk(operation: DiskOperation | null = null, bytes = 0): Promise<void> {
     await (operation === null ? null : (this.pace?.(operation, bytes) ?? null))
     if (this.stopped) throw new CrashError('the host has stopped')
   }
@@ -425,7 +425,7 @@ class FakeFileHandle implements FileHandle {
 
   async read(buffer: Uint8Array, position: number): Promise<number> {
     await this.#disk.turn('read', buffer.length)
-    this.#require(false, 'read')
+    this.#assertUsable(false, 'read')
     this.#disk.injectFailure('read', this.path)
     const { content } = this.#inode
     const bytes = Math.max(0, Math.min(buffer.length, content.length - position))
@@ -443,7 +443,7 @@ class FakeFileHandle implements FileHandle {
   }
 
   writeSync(buffers: readonly Uint8Array[], position: number): void {
-    this.#require(true, 'write')
+    this.#assertUsable(true, 'write')
     this.#disk.injectFailure('write', this.path)
     const bytes = Buffer.concat(buffers)
     this.#disk.mutate(`write ${this.path} ${position}+${bytes.length}`)
@@ -457,7 +457,7 @@ class FakeFileHandle implements FileHandle {
 
   async #datasync(): Promise<void> {
     await this.#disk.turn()
-    this.#require(false, 'fdatasync')
+    this.#assertUsable(false, 'fdatasync')
     this.#disk.mutate(`datasync ${this.path}`)
     const { lastSerial } = this.#inode
     try {
@@ -473,7 +473,7 @@ class FakeFileHandle implements FileHandle {
 
   async truncate(length: number): Promise<void> {
     await this.#disk.turn()
-    this.#require(true, 'ftruncate')
+    this.#assertUsable(true, 'ftruncate')
     if (length === this.#inode.content.length) return
     this.#disk.mutate(`truncate ${this.path} ${length}`)
     this.#inode.truncate(length, this.#disk.nextSerial())
@@ -485,13 +485,13 @@ class FakeFileHandle implements FileHandle {
   }
 
   async close(): Promise<void> {
-    this.#require(false, 'close')
+    this.#assertUsable(false, 'close')
     this.#open = false
     this.#disk.closed()
     await null
   }
 
-  #require(writable: boolean, operation: string): void {
+  #assertUsable(writable: boolean, operation: string): void {
     if (!this.#open || (writable && this.#readonly)) throw fileError('EBADF', operation, this.path)
   }
 }

@@ -1,6 +1,6 @@
 /** The bytes of an in-memory file. Capacity doubles, so many small appends take amortized linear time. */
 
-const SPARE_BYTES_MIN = 1024
+const CAPACITY_BYTES_MIN = 1024
 
 export class FileBytes {
   #buffer: Buffer
@@ -29,7 +29,7 @@ export class FileBytes {
   /** Truncates, or extends with zeros. */
   resize(length: number): void {
     if (length > this.#buffer.length) {
-      const grown = Buffer.alloc(Math.max(length, 2 * this.#length, SPARE_BYTES_MIN))
+      const grown = Buffer.alloc(Math.max(length, 2 * this.#length, CAPACITY_BYTES_MIN))
       this.#buffer.copy(grown, 0, 0, this.#length)
       this.#buffer = grown
     } else if (length < this.#length) this.#buffer.fill(0, length, this.#length)

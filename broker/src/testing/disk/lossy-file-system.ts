@@ -44,21 +44,21 @@ const NEVER: Promise<never> = new Promise(() => {})
 export class LossyFileSystem implements FileSystem {
   readonly #disk: FileSystem = new NodeFileSystem()
   /** The directory that holds removed and replaced files until their removal is durable. */
-  readonly #attic: string
+  readonly #trashDirectory: string
   readonly #files = new Map<string, LossyFile>()
   #journal: NameChange[] = []
-  #atticCount = 0
+  #trashCount = 0
   #stopped = false
 
-  private constructor(attic: string) {
-    this.#attic = attic
+  private constructor(trashDirectory: string) {
+    this.#trashDirectory = trashDirectory
   }
 
-  /** @param attic a dedicated directory on the same disk as the files; its content is deleted */
-  static async create(attic: string): Promise<LossyFileSystem> {
-    await rm(attic, { recursive: true, force: true })
-    await mkdir(attic, { recursive: true })
-    return new LossyFileSystem(attic)
+  /** @param trashDirectory a dedicated directory on the same disk as the files; its content is deleted */
+  static async create(trashDirectory: string): Promise<LossyFileSystem> {
+    await rm(trashDirectory, { recursive: true, force: true })
+    await mkdir(trashDirectory, { recursive: true })
+    return new LossyFileSystem(trashDirectory)
   }
 
   /**
@@ -84,7 +84,7 @@ export class LossyFileSystem implements FileSystem {
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
-    await this.#running()
+    await this.#blockIfStopped()
     const isNew = options.create === true && options.readonly !== true && !(await this.#disk.exists(path))
     let file = this.#files.get(path)
     if (file === undefined || !file.isOpen) {
@@ -100,16 +100,16 @@ export class LossyFileSystem implements FileSystem {
     }
     if (isNew) this.#addToJournal([dirname(path)], () => rm(path, { force: true }))
     file.retain()
-    return new LossyHandle(file, options.readonly === true, () => this.#running())
+    return new LossyHandle(file, options.readonly === true, () => this.#blockIfStopped())
   }
 
   async readDirectory(path: string): Promise<string[]> {
-    await this.#running()
+    await this.#blockIfStopped()
     return this.#disk.readDirectory(path)
   }
 
   async makeDirectory(path: string): Promise<void> {
-    await this.#running()
+    await this.#blockIfStopped()
     if (await this.#disk.exists(path)) return this.#disk.makeDirectory(path)
     await this.makeDirectory(dirname(path))
     await this.#disk.makeDirectory(path)
@@ -118,10 +118,10 @@ export class LossyFileSystem implements FileSystem {
   }
 
   async remove(path: string): Promise<void> {
-    await this.#running()
+    await this.#blockIfStopped()
     // For a directory, fail with the real file system's error.
     if ((await this.#isDirectory(path)) === true) return unlink(path)
-    const kept = this.#atticPath()
+    const kept = this.#nextTrashPath()
     await rename(path, kept)
     this.#detach(path)
     this.#addToJournal(
@@ -132,9 +132,9 @@ export class LossyFileSystem implements FileSystem {
   }
 
   async removeDirectory(path: string): Promise<void> {
-    await this.#running()
+    await this.#blockIfStopped()
     if (!(await this.#disk.exists(path))) return
-    const kept = this.#atticPath()
+    const kept = this.#nextTrashPath()
     await rename(path, kept)
     for (const name of [...this.#files.keys()]) if (name.startsWith(path + sep)) this.#detach(name)
     this.#addToJournal(
@@ -145,9 +145,9 @@ export class LossyFileSystem implements FileSystem {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await this.#running()
+    await this.#blockIfStopped()
     const replaces = (await this.#isDirectory(to)) === false && (await this.#disk.exists(from))
-    const kept = this.#atticPath()
+    const kept = this.#nextTrashPath()
     // Hard-link the old file first, so that the replacement stays atomic even if the process is killed.
     if (replaces) await link(to, kept)
     await this.#disk.rename(from, to)
@@ -171,12 +171,12 @@ export class LossyFileSystem implements FileSystem {
   }
 
   async exists(path: string): Promise<boolean> {
-    await this.#running()
+    await this.#blockIfStopped()
     return this.#disk.exists(path)
   }
 
   async size(path: string): Promise<number> {
-    await this.#running()
+    await this.#blockIfStopped()
     return this.#files.get(path)?.size ?? this.#disk.size(path)
   }
 
@@ -192,21 +192,21 @@ export class LossyFileSystem implements FileSystem {
   }
 
   async writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
-    await this.#running()
+    await this.#blockIfStopped()
     await this.#disk.writeFileAtomic(path, bytes)
     this.#detach(path)
     await this.#commit(dirname(path))
-    await this.#running()
+    await this.#blockIfStopped()
   }
 
   async syncDirectory(path: string): Promise<void> {
-    await this.#running()
+    await this.#blockIfStopped()
     await this.#disk.syncDirectory(path)
     await this.#commit(path)
-    await this.#running()
+    await this.#blockIfStopped()
   }
 
-  #running(): Promise<unknown> {
+  #blockIfStopped(): Promise<unknown> {
     return this.#stopped ? NEVER : Promise.resolve()
   }
 
@@ -219,8 +219,8 @@ export class LossyFileSystem implements FileSystem {
     )
   }
 
-  #atticPath(): string {
-    return join(this.#attic, String(this.#atticCount++))
+  #nextTrashPath(): string {
+    return join(this.#trashDirectory, String(this.#trashCount++))
   }
 
   #addToJournal(
@@ -250,13 +250,13 @@ export class LossyFileSystem implements FileSystem {
 class LossyHandle implements FileHandle {
   readonly #file: LossyFile
   readonly #readonly: boolean
-  readonly #running: () => Promise<unknown>
+  readonly #blockIfStopped: () => Promise<unknown>
   #open = true
 
   constructor(file: LossyFile, isReadonly: boolean, running: () => Promise<unknown>) {
     this.#file = file
     this.#readonly = isReadonly
-    this.#running = running
+    this.#blockIfStopped = running
   }
 
   get path(): string {
@@ -264,50 +264,50 @@ class LossyHandle implements FileHandle {
   }
 
   async read(buffer: Uint8Array, position: number): Promise<number> {
-    await this.#running()
-    this.#require(false)
+    await this.#blockIfStopped()
+    this.#assertUsable(false)
     const bytes = await this.#file.read(buffer, position)
-    await this.#running()
+    await this.#blockIfStopped()
     return bytes
   }
 
   async write(buffers: readonly Uint8Array[], position: number): Promise<void> {
-    await this.#running()
+    await this.#blockIfStopped()
     this.writeSync(buffers, position)
   }
 
   writeSync(buffers: readonly Uint8Array[], position: number): void {
-    this.#require(true)
+    this.#assertUsable(true)
     this.#file.write(Buffer.concat(buffers), position)
   }
 
   async datasync(): Promise<void> {
-    await this.#running()
-    this.#require(false)
+    await this.#blockIfStopped()
+    this.#assertUsable(false)
     await this.#file.sync()
-    await this.#running()
+    await this.#blockIfStopped()
   }
 
   async truncate(length: number): Promise<void> {
-    await this.#running()
-    this.#require(true)
+    await this.#blockIfStopped()
+    this.#assertUsable(true)
     this.#file.truncate(length)
   }
 
   async size(): Promise<number> {
-    await this.#running()
-    this.#require(false)
+    await this.#blockIfStopped()
+    this.#assertUsable(false)
     return this.#file.size
   }
 
   async close(): Promise<void> {
-    await this.#running()
-    this.#require(false)
+    await this.#blockIfStopped()
+    this.#assertUsable(false)
     this.#open = false
     await this.#file.release()
   }
 
-  #require(isWrite: boolean): void {
+  #assertUsable(isWrite: boolean): void {
     if (this.#open && !(isWrite && this.#readonly)) return
     throw Object.assign(new Error(`EBADF: ${this.#file.path}`), { code: 'EBADF', path: this.#file.path })
   }

@@ -82,29 +82,29 @@ export class MemoryStore implements KeyValueStore {
   }
 
   async get(key: string): Promise<Buffer | null> {
-    this.#check()
+    this.#assertOpen()
     if (this.fails('read')) throw failure('this store cannot be read')
     return this.#visible.get(key) ?? null
   }
 
   async batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void> {
-    this.#check()
+    this.#assertOpen()
     if (this.#isRejecting) throw failure('a sync of this store has failed')
     if (this.fails('append')) {
       this.#isTorn = true
       throw failure('an append to this store has failed')
     }
-    const own = operations.map((operation) =>
+    const copiedOperations = operations.map((operation) =>
       operation.kind === 'put' ? { ...operation, value: Buffer.from(operation.value) } : operation,
     )
-    applyTo(this.#visible, own)
+    applyTo(this.#visible, copiedOperations)
     const isInLog = !this.#isTorn
-    if (isInLog) this.#journal.push(own)
+    if (isInLog) this.#journal.push(copiedOperations)
     const serial = this.#journalStart + this.#journal.length
     this.batchCount++
     await (this.pace?.(options.sync) ?? null)
     if (!options.sync) return
-    this.#check()
+    this.#assertOpen()
     if (this.fails('sync')) {
       this.#isRejecting = true
       throw failure('a sync of this store has failed')
@@ -114,7 +114,7 @@ export class MemoryStore implements KeyValueStore {
   }
 
   async *iterate(range: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
-    this.#check()
+    this.#assertOpen()
     if (this.fails('read')) throw failure('this store cannot be read')
     const keys = [...this.#visible.keys()].filter((key) => key >= range.from && key < range.to).sort()
     const rows = keys.map((key) => [key, this.#visible.get(key)!] as const)
@@ -122,9 +122,9 @@ export class MemoryStore implements KeyValueStore {
   }
 
   async reopen(): Promise<void> {
-    this.#check()
+    this.#assertOpen()
     await (this.pace?.(true) ?? null)
-    this.#check()
+    this.#assertOpen()
     if (this.fails('reopen')) throw failure('this store cannot be reopened')
     if (this.#isRejecting) this.#journal.length = Math.round(this.keptAfterFailedSync() * this.#journal.length)
     this.#isTorn = false
@@ -146,7 +146,7 @@ export class MemoryStore implements KeyValueStore {
     for (const operations of synced) applyTo(this.#durable, operations)
   }
 
-  #check(): void {
+  #assertOpen(): void {
     if (this.#closed) throw failure('this store is closed', false)
   }
 }

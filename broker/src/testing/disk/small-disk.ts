@@ -8,12 +8,12 @@ import { tmpdir } from 'node:os'
 import { promisify } from 'node:util'
 
 const run = promisify(execFile)
-const OWN_MOUNTS = ['--user', '--map-root-user', '--mount']
+const PRIVATE_MOUNT_FLAGS = ['--user', '--map-root-user', '--mount']
 
 /** Returns a short reason if processes cannot mount private disks on this machine, or null if they can. */
 export function whyNoSmallDisks(): string | null {
   const mount = ['mount', '-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', tmpdir()]
-  const { status, stderr, error } = spawnSync('unshare', [...OWN_MOUNTS, ...mount], { encoding: 'utf8' })
+  const { status, stderr, error } = spawnSync('unshare', [...PRIVATE_MOUNT_FLAGS, ...mount], { encoding: 'utf8' })
   if (status === 0) return null
   return (error?.message ?? stderr.trim().split('\n')[0]) || `unshare exited with status ${status}`
 }
@@ -23,7 +23,7 @@ export function spawnWithSmallDisks(
   args: readonly string[],
   options: { readonly stdio: 'inherit' | 'pipe'; readonly env?: NodeJS.ProcessEnv },
 ): ChildProcess {
-  return spawn('unshare', [...OWN_MOUNTS, process.execPath, ...args], options)
+  return spawn('unshare', [...PRIVATE_MOUNT_FLAGS, process.execPath, ...args], options)
 }
 
 /**
@@ -37,7 +37,7 @@ export function spawnOnSmallDisk(
 ): ChildProcess {
   const script = 'mount -t tmpfs -o "size=$1" tmpfs "$2" && shift 2 && exec "$@"'
   const command = ['sh', '-c', script, 'sh', String(bytes), folder, process.execPath, ...args]
-  return spawn('unshare', [...OWN_MOUNTS, ...command], options)
+  return spawn('unshare', [...PRIVATE_MOUNT_FLAGS, ...command], options)
 }
 
 /** Returns a path through which other processes can access this process's root directory, including its mounts. */

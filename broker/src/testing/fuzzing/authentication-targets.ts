@@ -13,17 +13,21 @@ const MECHANISM = 'SCRAM-SHA-256'
 const SALT = { salt: Buffer.from('salt'), iterations: ITERATIONS_MIN }
 const salted = pbkdf2Sync('secret', SALT.salt, SALT.iterations, 32, 'sha256')
 const verifier = scramVerifierOf(MECHANISM, salted, SALT)
-const FIRST = 'n=alice,r=client'
-const LAST = 'c=biws,r=clientserver'
+const CLIENT_FIRST_BARE = 'n=alice,r=client'
+const CLIENT_FINAL_WITHOUT_PROOF = 'c=biws,r=clientserver'
 /** Separates the client's first and final SCRAM messages within a fuzz input. */
 const SEPARATOR = '\n'
 
 function sampleScramExchange(): Buffer {
   const serverFirst = `r=clientserver,s=${SALT.salt.toString('base64')},i=${SALT.iterations}`
   const clientKey = scramHmac(MECHANISM, salted, 'Client Key')
-  const signature = scramHmac(MECHANISM, scramDigest(MECHANISM, clientKey), `${FIRST},${serverFirst},${LAST}`)
+  const signature = scramHmac(
+    MECHANISM,
+    scramDigest(MECHANISM, clientKey),
+    `${CLIENT_FIRST_BARE},${serverFirst},${CLIENT_FINAL_WITHOUT_PROOF}`,
+  )
   const proof = Buffer.from(clientKey.map((byte, index) => byte ^ signature[index]!)).toString('base64')
-  return Buffer.from(`n,,${FIRST}${SEPARATOR}${LAST},p=${proof}`)
+  return Buffer.from(`n,,${CLIENT_FIRST_BARE}${SEPARATOR}${CLIENT_FINAL_WITHOUT_PROOF},p=${proof}`)
 }
 
 const isAuthenticationError = (error: unknown): boolean => error instanceof AuthenticationError

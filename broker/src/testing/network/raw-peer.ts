@@ -68,9 +68,9 @@ export class RawPeer {
 
   /** Resolves with the first frame of one of the kinds. */
   async waitForFrame<K extends PeerFrame['kind']>(...kinds: K[]): Promise<Extract<PeerFrame, { readonly kind: K }>> {
-    const isOne = (frame: PeerFrame): frame is Extract<PeerFrame, { readonly kind: K }> =>
+    const hasWantedKind = (frame: PeerFrame): frame is Extract<PeerFrame, { readonly kind: K }> =>
       (kinds as string[]).includes(frame.kind)
-    const find = () => this.frames.find(isOne)
+    const find = () => this.frames.find(hasWantedKind)
     await waitFor(() => find() !== undefined, `a frame of kind ${kinds.join(' or ')}`)
     return find()!
   }

@@ -38,7 +38,7 @@ class Channel {
 export class SimLink {
   readonly brokerId: number
   readonly #network: SimMedium
-  readonly #own: SimPeerEnd
+  readonly #local: SimPeerEnd
   readonly #requests: PendingRequests
   #control = new Channel()
   #bulk = new Channel()
@@ -48,31 +48,31 @@ export class SimLink {
   #addresses: readonly PeerAddress[]
   #address: PeerAddress
   /** The connected peer; null while disconnected. */
-  #other: SimPeerEnd | null = null
+  #remote: SimPeerEnd | null = null
   /** The identity that this broker last sent. */
-  #presented: PeerIdentity
+  #sentIdentity: PeerIdentity
   #silentMs = 0
   #failures = 0
   #cancelConnect: () => void
   #isClosed = false
 
-  constructor(network: SimMedium, own: SimPeerEnd, peer: { readonly brokerId: number; readonly route: PeerRoute }) {
+  constructor(network: SimMedium, local: SimPeerEnd, peer: { readonly brokerId: number; readonly route: PeerRoute }) {
     this.#network = network
-    this.#own = own
+    this.#local = local
     this.brokerId = peer.brokerId
     this.#addresses = addressesOf(peer.route)
     this.#address = this.#addresses[0]!
     this.#requests = new PendingRequests(network.clock)
-    this.#presented = own.identity()
+    this.#sentIdentity = local.identity()
     this.#cancelConnect = network.clock.schedule(network.delayMs(), () => this.#connect())
   }
 
   get isUp(): boolean {
-    return this.#other !== null && !this.#isClosed
+    return this.#remote !== null && !this.#isClosed
   }
 
   isWith(other: SimPeerEnd): boolean {
-    return this.#other === other
+    return this.#remote === other
   }
 
   /** Queues a message for the next flush. The link must be up. */
@@ -87,42 +87,42 @@ export class SimLink {
 
   request(kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
     return this.#requests.begin(`broker ${this.brokerId}`, kind, timeoutMs, (id) => {
-      if (this.#other !== null)
-        this.#own.deliverRequest(this.#other, kind, body, (response) => this.#requests.settle(id, response))
+      if (this.#remote !== null)
+        this.#local.deliverRequest(this.#remote, kind, body, (response) => this.#requests.settle(id, response))
     })
   }
 
   sendHello(): void {
-    if (this.#other === null) return
-    this.#presented = this.#own.identity()
-    this.#other.onPeerConnected(this.#own.brokerId)
+    if (this.#remote === null) return
+    this.#sentIdentity = this.#local.identity()
+    this.#remote.onPeerConnected(this.#local.brokerId)
   }
 
   /** Sends the queued messages. If the connection was lost after they were queued, returns them unsent instead. */
   flush(): Message<Buffer>[] {
     const channels = [this.#control, this.#bulk]
-    if (this.#other === null) return channels.flatMap(({ messages }) => messages.splice(0))
+    if (this.#remote === null) return channels.flatMap(({ messages }) => messages.splice(0))
     for (const channel of channels) this.#flushChannel(channel)
     return []
   }
 
   /** Reconnects without waiting for the backoff, because the peer is likely to be reachable now. */
   retryNow(): void {
-    if (this.#other !== null || this.#isClosed) return
+    if (this.#remote !== null || this.#isClosed) return
     this.#cancelConnect()
     this.#cancelConnect = this.#network.clock.schedule(this.#network.delayMs(), () => this.#connect())
   }
 
   /** Called once per ping interval. */
   tick(): void {
-    if (this.#other === null) return
-    this.#announce()
+    if (this.#remote === null) return
+    this.#deliverAnnouncements()
     // If the peer exited while the link was cut, no reset arrived. Its host sends one in response to the next ping.
-    if (this.#other.listener === null && !this.#own.isCutOff(this.#other)) {
+    if (this.#remote.listener === null && !this.#local.isCutOff(this.#remote)) {
       this.lose('the other side closed it')
       return
     }
-    this.#silentMs = this.#own.isCutOff(this.#other) ? this.#silentMs + this.#network.pingIntervalMs : 0
+    this.#silentMs = this.#local.isCutOff(this.#remote) ? this.#silentMs + this.#network.pingIntervalMs : 0
     if (this.#silentMs >= this.#network.peerTimeoutMs) this.lose(`it was silent for ${this.#silentMs} ms`)
   }
 
@@ -130,25 +130,25 @@ export class SimLink {
     this.#addresses = addressesOf(route)
     if (this.#addresses.some(({ port }) => port === this.#address.port)) return
     this.#address = this.#addresses[0]!
-    if (this.#other === null) this.retryNow()
+    if (this.#remote === null) this.retryNow()
     else this.lose('it has another address now')
   }
 
   /** The peer on the other side; null if there is none. */
   get peer(): PeerIdentity | null {
-    return this.#other?.identity() ?? null
+    return this.#remote?.identity() ?? null
   }
 
   /** Handles a lost connection, and schedules a reconnect. */
   lose(reason: string): void {
-    const wasUp = this.#other !== null
-    this.#other = null
+    const wasUp = this.#remote !== null
+    this.#remote = null
     this.#announcements = []
     if (this.#network.faults.bytesPerSecond < Number.POSITIVE_INFINITY) this.#dropUnsent()
     const rejection = { reason, code: 'BROKER_NOT_AVAILABLE' } as const
     this.#requests.failAll(() => new ResponseLostError(`broker ${this.brokerId}`, rejection, this.#address))
     if (!this.#isClosed) this.#connectLater()
-    if (wasUp) this.#own.listener?.onPeerDown(this.brokerId)
+    if (wasUp) this.#local.listener?.onPeerDown(this.brokerId)
   }
 
   /** Closes the link permanently. */
@@ -161,7 +161,7 @@ export class SimLink {
   /** Closes the link without notifying anyone. */
   abandon(): void {
     this.#isClosed = true
-    this.#other = null
+    this.#remote = null
     this.#cancelConnect()
     this.#requests.abandonAll()
   }
@@ -175,18 +175,18 @@ export class SimLink {
 
   #connect(): void {
     const other = this.#network.at(this.#address)
-    const rejection = this.#own.handshake(other, this.brokerId)
-    if (other === null || rejection !== null || this.#own.isCutOff(other)) {
+    const rejection = this.#local.handshake(other, this.brokerId)
+    if (other === null || rejection !== null || this.#local.isCutOff(other)) {
       this.#address = this.#nextAddress()
       this.#connectLater()
       return
     }
-    this.#other = other
-    this.#presented = this.#own.identity()
+    this.#remote = other
+    this.#sentIdentity = this.#local.identity()
     this.#silentMs = 0
     this.#failures = 0
-    other.onPeerConnected(this.#own.brokerId)
-    this.#own.listener?.onPeerUp(other.identity())
+    other.onPeerConnected(this.#local.brokerId)
+    this.#local.listener?.onPeerUp(other.identity())
   }
 
   #nextAddress(): PeerAddress {
@@ -206,7 +206,7 @@ export class SimLink {
     const { faults } = this.#network
     const inOrder: Message<Buffer>[] = []
     const sent = channel.messages.splice(0)
-    this.#own.stats.messagesSent += sent.length
+    this.#local.stats.messagesSent += sent.length
     for (const message of sent) {
       if (this.#network.happens(faults.lossRate)) continue
       if (this.#network.happens(faults.duplicationRate)) this.#deliverLate(message)
@@ -223,7 +223,7 @@ export class SimLink {
     const nowMs = clock.nowMs()
     channel.sentMs = Math.max(nowMs, channel.sentMs) + (1000 * sizeOf(frame)) / faults.bytesPerSecond
     channel.lastArrivalMs = Math.max(channel.sentMs + this.#network.delayMs(), channel.lastArrivalMs)
-    channel.inFlight.push({ frame: this.#encoded(frame), other: this.#other })
+    channel.inFlight.push({ frame: this.#encoded(frame), other: this.#remote })
     clock.schedule(channel.lastArrivalMs - nowMs, () => {
       const first = channel.inFlight.shift()
       if (first !== undefined) this.#arrive(first)
@@ -232,25 +232,25 @@ export class SimLink {
 
   /** Delivers a message out of order. */
   #deliverLate(message: Message<Buffer>): void {
-    const delivery = { frame: this.#encoded({ kind: 'raft', messages: [message] }), other: this.#other }
+    const delivery = { frame: this.#encoded({ kind: 'raft', messages: [message] }), other: this.#remote }
     const delayMs = this.#network.delayMs() * (1 + this.#network.random() * REORDER_DELAYS_MAX)
     this.#network.clock.schedule(delayMs, () => this.#arrive(delivery))
   }
 
   #encoded(frame: PeerFrame): PeerFrame {
-    this.#own.stats.framesSent++
-    if (frame.kind === 'raft') this.#own.stats.raftFramesSent++
+    this.#local.stats.framesSent++
+    if (frame.kind === 'raft') this.#local.stats.raftFramesSent++
     return overTheWire(frame)
   }
 
-  #announce(): void {
+  #deliverAnnouncements(): void {
     while (this.#announcements.length > 0) {
       const [{ frame, other }] = this.#announcements as [Delivery]
-      if (other === null || this.#network.isCut(this.#own.brokerId, other.brokerId)) return
+      if (other === null || this.#network.isCut(this.#local.brokerId, other.brokerId)) return
       this.#announcements.shift()
       other.stats.framesReceived++
       if (frame.kind !== 'announcement') continue
-      other.listener?.onAnnouncement(frame.announcement, frame.body, this.#own.brokerId)
+      other.listener?.onAnnouncement(frame.announcement, frame.body, this.#local.brokerId)
     }
   }
 
@@ -258,14 +258,14 @@ export class SimLink {
     const { frame, other } = delivery
     const listener = other?.listener ?? null
     if (frame.kind === 'announcement') {
-      if (other === this.#other) this.#announcements.push(delivery)
-      this.#announce()
+      if (other === this.#remote) this.#announcements.push(delivery)
+      this.#deliverAnnouncements()
       return
     }
-    if (other === null || listener === null || this.#network.isCut(this.#own.brokerId, other.brokerId)) return
+    if (other === null || listener === null || this.#network.isCut(this.#local.brokerId, other.brokerId)) return
     other.stats.framesReceived++
     if (frame.kind !== 'raft') return
-    if (!listener.mayReplicate(this.#presented)) {
+    if (!listener.mayReplicate(this.#sentIdentity)) {
       other.stats.messagesRefused += frame.messages.length
       return
     }

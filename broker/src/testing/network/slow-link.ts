@@ -150,10 +150,10 @@ class Direction {
     flow.waitingBytes += count
     this.carriedBytes += count
     this.#queue.push({ flow, bytes, leavesMs: this.#freeAtMs })
-    this.#arm()
+    this.#scheduleTimer()
   }
 
-  #arm(): void {
+  #scheduleTimer(): void {
     if (this.#timer !== null || this.#isCut) return
     const next = this.#queue[0]
     if (next === undefined) return
@@ -162,13 +162,13 @@ class Direction {
     this.#timer = setTimeout(
       () => {
         this.#timer = null
-        this.#move()
+        this.#advancePackets()
       },
       Math.max(1, dueMs - performance.now()),
     )
   }
 
-  #move(): void {
+  #advancePackets(): void {
     const nowMs = performance.now()
     while (this.#departedCount < this.#queue.length && this.#queue[this.#departedCount]!.leavesMs <= nowMs) {
       const { flow, bytes } = this.#queue[this.#departedCount++]!
@@ -184,7 +184,7 @@ class Direction {
     }
     this.#queue.splice(0, arrivedCount)
     this.#departedCount -= arrivedCount
-    this.#arm()
+    this.#scheduleTimer()
   }
 
   #updateFlowControl(flow: Flow): void {

@@ -28,7 +28,7 @@ const ADMIN: Principal = { kind: 'User', name: 'admin' }
 const ALICE: Principal = { kind: 'User', name: 'alice' }
 /** A queue that always exists, so that an unfiltered list of queues is never empty. */
 const QUEUE = 'jobs'
-const BYTES = 2 ** 30
+const BUDGET_BYTES = 2 ** 30
 
 type AnyMethod = RpcMethod<never, unknown, never, unknown>
 
@@ -151,11 +151,11 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
 }
 
 function contextOf(principal: Principal): RequestContext {
-  return memoryContext(memoryConnection(BYTES), undefined, principal)
+  return memoryContext(memoryConnection(BUDGET_BYTES), undefined, principal)
 }
 
 async function firstMessage(begin: (call: MemoryStreamCall<unknown, unknown>) => void): Promise<unknown> {
-  const call = new MemoryStreamCall<unknown, unknown>(memoryConnection(BYTES), ALICE)
+  const call = new MemoryStreamCall<unknown, unknown>(memoryConnection(BUDGET_BYTES), ALICE)
   begin(call)
   await waitFor(() => call.written.length > 0 || call.ending !== null, 'a message')
   const [first] = call.flush()

@@ -51,7 +51,7 @@ export interface HttpRow extends PermissionRow<HttpTarget> {
   readonly isOpen: boolean
 }
 
-const PATH: Readonly<Record<string, string>> = {
+const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   topic: TOPIC,
   partition: '0',
   offset: '0',
@@ -163,9 +163,9 @@ export function httpRows(): HttpRow[] {
 /** A request without parameters, with an empty body if one is required. */
 function plainRequest({ operationId, parameters, requestBody }: DescribedOperation, schemas: Schemas): Request {
   const name = requestBody?.content['application/json'].schema.$ref.split('/').at(-1)
-  const hasAll = parameters.every((each) => '$ref' in each || each.in === 'path' || each.required !== true)
-  if (name === undefined && hasAll) return {}
-  if (name !== undefined && hasAll && schemas[name]?.required === undefined) return { body: {} }
+  const needsOnlyPath = parameters.every((each) => '$ref' in each || each.in === 'path' || each.required !== true)
+  if (name === undefined && needsOnlyPath) return {}
+  if (name !== undefined && needsOnlyPath && schemas[name]?.required === undefined) return { body: {} }
   throw new Error(`${operationId} is new: add a valid request to REQUESTS in broker/src/testing/rights/http-rows.ts`)
 }
 
@@ -174,7 +174,7 @@ function rowOf(method: string, address: string, operation: DescribedOperation, r
   const hasDryRun = parameters.some((each) => '$ref' in each && each.$ref.endsWith('/dryRun'))
   const query = [request.query, hasDryRun ? 'dryRun=true' : undefined].filter((each) => each !== undefined).join('&')
   const path = address.replace(/\{(\w+)\}/g, (_, name: string) => {
-    return (name === 'group' ? request.group : undefined) ?? PATH[name] ?? name
+    return (name === 'group' ? request.group : undefined) ?? PATH_PARAMETERS[name] ?? name
   })
   return {
     request: `${method} ${address}`,

@@ -103,7 +103,7 @@ function transactionalBatch(): Buffer {
 const TIMEOUT_MS = 10_000
 const CRC_POSITION = 17
 const TRANSACTIONAL_BIT = 0x10
-const NAMED = [{ name: TOPIC, partitionIndexes: [0] }]
+const TOPIC_PARTITIONS = [{ name: TOPIC, partitionIndexes: [0] }]
 /** Each entry is: label, Kafka ConfigResource type, resource name, ACL resource type, authorization error code. */
 const RESOURCES = [
   ['topic', 2, TOPIC, 'topic', 29],
@@ -323,7 +323,7 @@ const GROUPS: readonly KafkaRow[] = [
     { groupId: GROUP, topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0, committedOffset: 0 }] }] },
     [need(30, 'read group'), need(29, 'read topic')],
   ),
-  row([OffsetFetch, 9], { groups: [{ groupId: GROUP, topics: NAMED }] }, [
+  row([OffsetFetch, 9], { groups: [{ groupId: GROUP, topics: TOPIC_PARTITIONS }] }, [
     need(30, 'describe group'),
     need(29, 'describe topic'),
   ]),

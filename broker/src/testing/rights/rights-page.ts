@@ -105,13 +105,13 @@ function tableOf(
 
 /** Describes a requirement. The error is named only if it is not the usual one for the resource type. */
 function needText({ anyOf, refusal }: Requirement): string {
-  const text = anyOf.map(inWords).join(' or ') || 'always denied'
+  const text = anyOf.map(toKafkaNotation).join(' or ') || 'always denied'
   const isImplied = anyOf.length > 0 && anyOf.every((right) => TYPE_ERRORS[right.split(' ')[1]!] === refusal)
   return isImplied ? text : `${text} (${refusalText(refusal)})`
 }
 
 /** Converts `describe-configs topic` to Kafka's notation, DescribeConfigs on Topic. */
-function inWords(right: string): string {
+function toKafkaNotation(right: string): string {
   const [operation, type] = right.split(' ').map((word) => {
     return word.replace(/(^|-)([a-z])/g, (_, _hyphen, letter: string) => letter.toUpperCase())
   })

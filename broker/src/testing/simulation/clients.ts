@@ -11,7 +11,7 @@ import type { ClientEvent, ClientHistory } from './history.ts'
 import type { Observer } from './observer.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { SimConsumer } from './sim-consumer.ts'
-import { ProducerLane } from './sim-producer.ts'
+import { PartitionProducer } from './sim-producer.ts'
 import { SimTransactions } from './sim-transactions.ts'
 import type { World } from './world.ts'
 
@@ -37,8 +37,8 @@ export class Clients implements ClientHost {
   readonly observer: Observer
   readonly link: ClientLink
   readonly consumers: SimConsumer[] = []
-  /** For each producer, one {@link ProducerLane} per partition. */
-  readonly lanes: ProducerLane[][] = []
+  /** For each producer, one {@link PartitionProducer} per partition. */
+  readonly lanes: PartitionProducer[][] = []
   readonly #transactions: SimTransactions[] = []
   readonly #cluster: SimCluster
   readonly #random: Random
@@ -86,7 +86,7 @@ export class Clients implements ClientHost {
   start(): void {
     this.#producing = true
     const { producerCount, idlePartitionCount, transactionEveryMs, compactedPartitionCount } = this.#cluster.options
-    for (let i = 0; i < producerCount; i++) this.#startProducer((producerId) => this.#run(producerId))
+    for (let i = 0; i < producerCount; i++) this.#startProducer((producerId) => this.#runProducer(producerId))
     for (let i = 0; i < (transactionEveryMs > 0 ? TRANSACTION_CLIENTS : 0); i++) {
       this.#startProducer((producerId) => this.#runTransactions(producerId, this.world.random(120 + i), false))
       if (compactedPartitionCount === 0) continue
@@ -108,7 +108,7 @@ export class Clients implements ClientHost {
       this.#partitions.push(added)
       this.consumers.push(new SimConsumer(this, added, number))
       for (const [index, producerId] of this.#producerIds.entries()) {
-        this.lanes[index]!.push(new ProducerLane(this, added, producerId))
+        this.lanes[index]!.push(new PartitionProducer(this, added, producerId))
       }
     }
   }
@@ -168,9 +168,9 @@ export class Clients implements ClientHost {
     })
   }
 
-  #run(producerId: number): void {
+  #runProducer(producerId: number): void {
     this.#producerIds.push(producerId)
-    const lanes = this.#partitions.map((partition) => new ProducerLane(this, partition, producerId))
+    const lanes = this.#partitions.map((partition) => new PartitionProducer(this, partition, producerId))
     this.lanes.push(lanes)
     const { produceEveryMs, recordsMax, valueBytesMax } = this.#cluster.options
     const next = (): void => {

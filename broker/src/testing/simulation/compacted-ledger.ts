@@ -25,7 +25,7 @@ export function keyFor({ isCompacted }: { readonly isCompacted: boolean }, seque
   return isCompacted ? `key ${sequence % KEY_COUNT}` : null
 }
 
-interface Written {
+interface CommittedRecord {
   readonly key: string
   readonly value: string
   readonly producerId: number | null
@@ -36,7 +36,7 @@ export class CompactedLedger {
   /** The exclusive end of the offsets that the ledger has recorded. */
   end = 0
   /** The committed records, by offset. */
-  readonly #records = new Map<number, Written>()
+  readonly #records = new Map<number, CommittedRecord>()
   readonly #epochs: { readonly epoch: number; readonly start: number }[] = []
 
   /** Adds a replica's new batches below its high watermark. */
@@ -118,10 +118,10 @@ function batchesFrom(fileSystem: FakeFileSystem, directory: string, offset: numb
   const names = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
   const first = names.findLastIndex((name) => Number.parseInt(name, 10) <= offset)
   const files = names.slice(Math.max(0, first)).map((name) => fileSystem.contentOf(join(directory, name)))
-  return Buffer.concat(files.map((bytes) => bytes.subarray(0, wholeBytes(bytes))))
+  return Buffer.concat(files.map((bytes) => bytes.subarray(0, completeBatchesLength(bytes))))
 }
 
-function wholeBytes(bytes: Buffer): number {
+function completeBatchesLength(bytes: Buffer): number {
   let at = 0
   while (at + RECORD_BATCH_OVERHEAD_BYTES <= bytes.length) {
     const sizeBytes = sizeOf(bytes, at)

@@ -14,13 +14,13 @@ import type { SimCluster } from './sim-cluster.ts'
 import { assertInvariant, type InvariantName } from './violation.ts'
 
 /**
- * Time limit for recovery, in virtual ms. Each idle partition adds RECOVERY_MS_EACH, because only a few partitions are
+ * Time limit for recovery, in virtual ms. Each idle partition adds RECOVERY_MS_PER_IDLE_PARTITION, because only a few partitions are
  * moved at a time.
  */
 const RECOVERY_MS = 120_000
-const RECOVERY_MS_EACH = 1000
+const RECOVERY_MS_PER_IDLE_PARTITION = 1000
 /** Time limit for all partitions to accept writes again after a broker is lost, virtual ms. */
-const LOSS_MS = 15_000
+const FAILOVER_TIMEOUT_MS = 15_000
 const STEP_MS = 200
 
 /** A time limit, and the invariant that is violated if it is exceeded. */
@@ -41,7 +41,7 @@ export class Healing {
     this.#operator = operator
     this.#clients = clients
     this.#observer = observer
-    const withinMs = RECOVERY_MS + RECOVERY_MS_EACH * cluster.options.idlePartitionCount
+    const withinMs = RECOVERY_MS + RECOVERY_MS_PER_IDLE_PARTITION * cluster.options.idlePartitionCount
     this.#recovery = { invariant: 'progress-after-healing', withinMs }
   }
 
@@ -52,9 +52,9 @@ export class Healing {
     this.#endFaults()
     this.#operator.endDrainsAndPauses()
     // Wait for corrupt replicas to be repaired first. A corrupt replica plus a lost broker would leave no majority.
-    await this.#await(() => this.#operator.problem() ?? this.#corruptionProblem() ?? this.#undecided())
+    await this.#runUntilResolved(() => this.#operator.problem() ?? this.#corruptionProblem() ?? this.#undecided())
     if (world.violation === null) await this.#loseOneBroker()
-    await this.#await(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem())
+    await this.#runUntilResolved(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem())
     const tookMs = world.now - fromMs
     if (world.violation === null) this.#finish()
     return tookMs
@@ -62,17 +62,17 @@ export class Healing {
 
   /**
    * Crashes the broker that leads the most partitions. Every partition must then have a leader and accept a batch
-   * within `LOSS_MS`.
+   * within `FAILOVER_TIMEOUT_MS`.
    */
   async #loseOneBroker(): Promise<void> {
     const { world, brokers } = this.#cluster
     const [lost] = [...brokers.values()].sort((a, b) => b.leadCount() - a.leadCount())
     if (world.random(114).chance(0.5)) lost!.kill()
     else lost!.losePower()
-    const limit = { invariant: 'progress-without-a-broker', withinMs: LOSS_MS } as const
-    await this.#await(() => this.#operator.leaderless(), limit)
+    const limit = { invariant: 'progress-without-a-broker', withinMs: FAILOVER_TIMEOUT_MS } as const
+    await this.#runUntilResolved(() => this.#operator.leaderless(), limit)
     this.#clients.probe()
-    await this.#await(() => this.#unacknowledged(), limit)
+    await this.#runUntilResolved(() => this.#unacknowledged(), limit)
     lost!.start()
   }
 
@@ -95,7 +95,10 @@ export class Healing {
     }
   }
 
-  async #await(problem: () => string | null, { invariant, withinMs }: Limit = this.#recovery): Promise<void> {
+  async #runUntilResolved(
+    problem: () => string | null,
+    { invariant, withinMs }: Limit = this.#recovery,
+  ): Promise<void> {
     const { world } = this.#cluster
     const deadlineMs = world.now + withinMs
     let nextMs = world.now + STEP_MS

@@ -87,7 +87,7 @@ export class LogImage {
 
   /** Reads new batches. Returns false if the image had to be rebuilt because bytes were truncated or changed. */
   refresh(): boolean {
-    const grown = this.#isGrown()
+    const grown = this.#hasOnlyGrown()
     if (!grown) {
       this.#files = []
       this.#nameChangeCount = -1
@@ -124,7 +124,7 @@ export class LogImage {
     return low
   }
 
-  #isGrown(): boolean {
+  #hasOnlyGrown(): boolean {
     return this.#files.every(
       ({ path, inode, rewriteCount }) => inode.rewriteCount === rewriteCount && this.#fileSystem.inode(path) === inode,
     )

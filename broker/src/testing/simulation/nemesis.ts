@@ -35,10 +35,10 @@ export class Nemesis {
   /** The broker whose disk may destroy synced bytes. */
   readonly #corruptibleBroker: SimBroker
   /** A backup of that disk, and the broker's run ids (one per process start) that were registered at the time. */
-  #copy: { readonly copy: DiskCopy; readonly runs: readonly string[] } | null = null
+  #backup: { readonly copy: DiskCopy; readonly runs: readonly string[] } | null = null
   #running = true
   /** Identifies the current network partition, so that the timer of an earlier partition does not heal this one. */
-  #partition = 0
+  #networkPartitionId = 0
 
   constructor(cluster: SimCluster, operator: Operator) {
     this.#cluster = cluster
@@ -63,7 +63,7 @@ export class Nemesis {
   /** Stops injecting faults. The recovery phase ends the faults that are still active. */
   stop(): void {
     this.#running = false
-    this.#partition++
+    this.#networkPartitionId++
   }
 
   /** Returns whether the fault had an effect. */
@@ -201,9 +201,9 @@ export class Nemesis {
   #injectDiskFault(kind: 'wipe' | 'old-copy' | 'bit-flip' | 'cut-file'): boolean {
     const broker = this.#corruptibleBroker
     const random = this.#random
-    if (!broker.isHealthy() || this.#isNeeded(broker)) return false
-    if (kind === 'old-copy' && this.#copy === null) {
-      this.#copy = { copy: broker.disk.copy(), runs: this.#registeredRuns(broker) }
+    if (!broker.isHealthy() || this.#holdsIrreplaceableReplica(broker)) return false
+    if (kind === 'old-copy' && this.#backup === null) {
+      this.#backup = { copy: broker.disk.copy(), runs: this.#registeredRuns(broker) }
       return false
     }
     switch (kind) {
@@ -213,11 +213,11 @@ export class Nemesis {
         broker.disk.wipe()
         break
       case 'old-copy':
-        if (!this.#isKnownToBeOld(this.#copy!)) return false
+        if (!this.#isKnownToBeOld(this.#backup!)) return false
         broker.kill()
         broker.markAllCorrupt()
-        broker.disk.restore(this.#copy!.copy)
-        this.#copy = null
+        broker.disk.restore(this.#backup!.copy)
+        this.#backup = null
         break
       case 'bit-flip':
       case 'cut-file': {
@@ -246,7 +246,7 @@ export class Nemesis {
    * Whether the broker holds a replica of a partition with fewer than three replicas, which cannot afford to lose one.
    * The coordinators' internal topics can be that small, because they are created on the brokers that are up.
    */
-  #isNeeded({ id }: SimBroker): boolean {
+  #holdsIrreplaceableReplica({ id }: SimBroker): boolean {
     return this.#cluster.running().some((other) => {
       const partitions = [...(other.image()?.topicsById.values() ?? [])].flatMap((topic) => topic.partitions)
       return partitions.some(({ replicas }) => replicas.length < 3 && replicas.some(({ brokerId }) => brokerId === id))
@@ -277,13 +277,13 @@ export class Nemesis {
         .namesIn(directory)
         .filter((name) => name.endsWith('.log'))
         .map((name) => `${directory}/${name}`)
-        .map((path) => ({ path, group, length: this.#knownLength(broker, group, path) }))
+        .map((path) => ({ path, group, length: this.#flushedLength(broker, group, path) }))
         .filter(({ length }) => length > 0),
     )
     return files.length === 0 ? null : this.#random.pick(files)
   }
 
-  #knownLength(broker: SimBroker, group: string, path: string): number {
+  #flushedLength(broker: SimBroker, group: string, path: string): number {
     const bytes = broker.disk.fileSystem.contentOf(path)
     const flushedEnd = broker.durableFlushedEnd(group)
     let length = 0
@@ -324,9 +324,9 @@ export class Nemesis {
     else if (kind === 'ring') ring(ids, random, cut)
     else if (kind === 'bridge') bridge(ids, random, cut)
     else oneWay(ids, victim, random, cut)
-    const partition = ++this.#partition
+    const partition = ++this.#networkPartitionId
     world.after(durationMs, () => {
-      if (this.#partition === partition) network.heal()
+      if (this.#networkPartitionId === partition) network.heal()
     })
     return true
   }

@@ -40,7 +40,7 @@ export interface ObservedBroker {
 }
 
 /** A replica that the observer watches. A restart of its broker creates a new entry. */
-interface Watched {
+interface WatchedReplica {
   readonly broker: ObservedBroker
   readonly partition: Partition
   readonly group: string
@@ -66,7 +66,11 @@ interface ReplicaImages {
 const COMPACTED_EVERY_MS = 1000
 
 /** Errors of closed or abandoned replicas, whose directory may be gone. */
-const ENDED: ReadonlySet<string> = new Set(['SHUTTING_DOWN', 'PARTITION_DAMAGED', 'UNKNOWN_TOPIC_OR_PARTITION'])
+const CLOSED_REPLICA_ERRORS: ReadonlySet<string> = new Set([
+  'SHUTTING_DOWN',
+  'PARTITION_DAMAGED',
+  'UNKNOWN_TOPIC_OR_PARTITION',
+])
 
 export class Observer {
   readonly ledgers: Map<string, GroupLedger> = new Map()
@@ -74,20 +78,20 @@ export class Observer {
   readonly #compacted = new Map<string, CompactedLedger>()
   readonly #world: World
   readonly #brokers = new Map<number, ObservedBroker>()
-  readonly #watched = new Map<Partition, Watched>()
+  readonly #watched = new Map<Partition, WatchedReplica>()
   /** The groups of the watched replicas, by broker. */
   readonly #groups = new Map<ObservedBroker, Set<string>>()
   /** Brokers whose set of replicas may have changed since the last check. */
   readonly #changed = new Set<ObservedBroker>()
-  readonly #dirty = new Set<Watched>()
+  readonly #dirty = new Set<WatchedReplica>()
   /** The serving leader, by group and term. */
   readonly #leaders = new Map<string, string>()
   /** The log images, by broker and directory. */
   readonly #replicaImages = new Map<string, ReplicaImages>()
   /** The last metadata image that was checked for each broker. */
-  readonly #images = new Map<ObservedBroker, unknown>()
+  readonly #lastMetadataImages = new Map<ObservedBroker, unknown>()
   /** End offsets of the membership changes that each leader has sent, by group and term. */
-  readonly #changes = new Map<string, Set<number>>()
+  readonly #membershipChangeEnds = new Map<string, Set<number>>()
   /** The serialized metadata image at each metadata offset, as the first broker to reach that offset had it. */
   readonly #metadata = new Map<number, string>()
   electionCount = 0
@@ -139,7 +143,7 @@ export class Observer {
   sent(broker: ObservedBroker, message: Message<Buffer>): void {
     const group = String(message.group)
     if (!this.#groups.get(broker)!.has(group)) this.#followReplicas(broker)
-    if (message.type === 'append') this.#storeChanges(message)
+    if (message.type === 'append') this.#recordMembershipChanges(message)
     if (broker.isCorrupt(group)) return
     if (message.type === 'append-accepted') {
       this.#assertChangesKnown(broker, message)
@@ -163,18 +167,18 @@ export class Observer {
     }
   }
 
-  #storeChanges({ group, term, entries }: Message<Buffer> & { readonly type: 'append' }): void {
+  #recordMembershipChanges({ group, term, entries }: Message<Buffer> & { readonly type: 'append' }): void {
     for (const { kind, end } of entries) {
       if (kind !== 'config') continue
       const key = `${String(group)}@${term}`
-      this.#changes.set(key, (this.#changes.get(key) ?? new Set()).add(end))
+      this.#membershipChangeEnds.set(key, (this.#membershipChangeEnds.get(key) ?? new Set()).add(end))
     }
   }
 
   /** Checks that the broker has durably stored every membership change in the part of the log that it acknowledges. */
   #assertChangesKnown(broker: ObservedBroker, message: Message<Buffer> & { readonly type: 'append-accepted' }): void {
     const group = String(message.group)
-    for (const end of this.#changes.get(`${group}@${message.term}`) ?? []) {
+    for (const end of this.#membershipChangeEnds.get(`${group}@${message.term}`) ?? []) {
       assertInvariant(
         end > message.end || broker.knowsChange(group, end),
         'members-durable',
@@ -230,7 +234,7 @@ export class Observer {
     if (partition.topic === COMPACTED_TOPIC && !this.#compacted.has(group)) {
       this.#compacted.set(group, new CompactedLedger())
     }
-    const watched: Watched = {
+    const watched: WatchedReplica = {
       broker,
       partition,
       group,
@@ -264,14 +268,14 @@ export class Observer {
 
   #followMetadata(broker: ObservedBroker): void {
     const image = broker.image()
-    if (image === null || this.#images.get(broker) === image) return
-    this.#images.set(broker, image)
+    if (image === null || this.#lastMetadataImages.get(broker) === image) return
+    this.#lastMetadataImages.set(broker, image)
     const { metadataOffset, ...content } = image
     this.#world.note(broker.id, () => `shows metadata of ${metadataOffset}: ${describeBrokers(image)}`)
     this.#checkMetadata(broker, metadataOffset, JSON.stringify(content, sortedMaps))
   }
 
-  #check(watched: Watched): void {
+  #check(watched: WatchedReplica): void {
     const { broker, partition, group } = watched
     const { highWatermark, readableEnd, visibleEnd, logEndOffset, leaderEpoch } = partition.bounds()
     assertInvariant(
@@ -291,7 +295,7 @@ export class Observer {
     if (state.kind === 'serving') {
       watched.ledger.recordReadableEnd(leaderEpoch, readableEnd, `broker ${broker.id}`)
       this.#checkLeader(watched, leaderEpoch, advanced)
-    } else if (ENDED.has(state.error.code)) return
+    } else if (CLOSED_REPLICA_ERRORS.has(state.error.code)) return
     const members = partition.members()
     if (!hasSameVoters(members, watched.members)) watched.previous = { members: watched.members, end: highWatermark }
     watched.members = members
@@ -300,7 +304,7 @@ export class Observer {
     this.#compare(watched)
   }
 
-  #checkLeader({ broker, partition, group, highWatermark }: Watched, term: number, advanced: boolean): void {
+  #checkLeader({ broker, partition, group, highWatermark }: WatchedReplica, term: number, advanced: boolean): void {
     const key = `${group}@${term}`
     const leader = `broker ${broker.id}, start ${broker.startCount}`
     const known = this.#leaders.get(key)
@@ -315,7 +319,7 @@ export class Observer {
       this.#world.note(broker.id, () => `serves ${partition.topic}-${partition.partition} in term ${term}`)
     }
     if (!advanced) return
-    const held = this.#holders(partition, (image) => image.end >= highWatermark)
+    const held = this.#checkQuorum(partition, (image) => image.end >= highWatermark)
     assertInvariant(
       held.enough,
       'committed-durable',
@@ -323,7 +327,7 @@ export class Observer {
     )
   }
 
-  #checkWithinFlushed({ broker, partition, group }: Watched): void {
+  #checkWithinFlushed({ broker, partition, group }: WatchedReplica): void {
     const end = partition.committedEnd
     const images = this.#imagesOf(broker, group)
     if (images === null || end === 0) return
@@ -337,7 +341,7 @@ export class Observer {
   }
 
   /** Everything below the replica's high watermark must equal what is committed. */
-  #compare(watched: Watched): void {
+  #compare(watched: WatchedReplica): void {
     const { broker, group, ledger, highWatermark } = watched
     if (broker.isCorrupt(group)) return
     if (this.#compacted.has(group)) {
@@ -355,7 +359,7 @@ export class Observer {
     }
   }
 
-  #compareCompacted(watched: Watched): void {
+  #compareCompacted(watched: WatchedReplica): void {
     const { broker, partition, group, highWatermark } = watched
     const directory = broker.directoryOf(group)
     if (directory === null) return
@@ -398,14 +402,14 @@ export class Observer {
       previous !== null && base < previous.end && partition.members().votersOutgoing.length > 0
         ? previous.members
         : null
-    const held = this.#holders(partition, (image) => image.batchAt(base)?.crc === crc, committers)
+    const held = this.#checkQuorum(partition, (image) => image.batchAt(base)?.crc === crc, committers)
     assertInvariant(held.enough, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${held.text}`)
   }
 
   /**
    * Checks whether a majority of the leader's voters, or of the earlier voters `committers`, satisfy `holds` on disk.
    */
-  #holders(
+  #checkQuorum(
     partition: Partition,
     holds: (image: LogImage) => boolean,
     committers: ConfState | null = null,
@@ -426,9 +430,9 @@ export class Observer {
       images.durable.refresh()
       return holds(images.durable)
     }
-    const decides = ({ voters, votersOutgoing }: ConfState): boolean =>
+    const hasQuorum = ({ voters, votersOutgoing }: ConfState): boolean =>
       [voters, votersOutgoing].every((nodes) => nodes.length === 0 || nodes.filter(holding).length > nodes.length >> 1)
-    const enough = decides(now) || decides(before) || (committers !== null && decides(committers))
+    const enough = hasQuorum(now) || hasQuorum(before) || (committers !== null && hasQuorum(committers))
     const nodes = [...new Set([...now.voters, ...now.votersOutgoing])]
     return { enough, text: enough ? '' : `${nodes.filter(holding)} of ${now.voters} | ${now.votersOutgoing}` }
   }

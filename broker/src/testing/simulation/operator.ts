@@ -19,7 +19,7 @@ import type { SimCluster } from './sim-cluster.ts'
 
 const RETRY_MS = 500
 /** Short segments and a short tombstone retention, so that a run has many compaction rounds. */
-const COMPACTED: readonly (readonly [string, string])[] = [
+const COMPACTED_TOPIC_CONFIGS: readonly (readonly [string, string])[] = [
   ['cleanup.policy', 'compact'],
   ['segment.ms', '1000'],
   ['min.cleanable.dirty.ratio', '0'],
@@ -53,9 +53,9 @@ export class Operator {
   #createdCount = 0
   #drained: number | null = null
   /** The number of balancing requests before the final round; null until everything else has recovered. */
-  #lastRoundAfter: number | null = null
+  #requestCountBeforeFinalRound: number | null = null
   /** The topic ids for which the final round was requested. */
-  #lastRoundTopics = ''
+  #finalRoundTopicIds = ''
 
   constructor(cluster: SimCluster, clients: Clients) {
     this.#cluster = cluster
@@ -191,10 +191,10 @@ export class Operator {
     if (balance.isPaused || balance.isUnderWay) return 'the cluster is not balanced yet'
     // A topic may still be created or deleted after the final round. That triggers no balancing, so request it again.
     const topics = [...topicsById.keys()].sort().join()
-    if (topics !== this.#lastRoundTopics) this.#lastRoundAfter = null
-    this.#lastRoundTopics = topics
-    this.#lastRoundAfter ??= balance.requestCount
-    if (balance.requestCount === this.#lastRoundAfter) {
+    if (topics !== this.#finalRoundTopicIds) this.#requestCountBeforeFinalRound = null
+    this.#finalRoundTopicIds = topics
+    this.#requestCountBeforeFinalRound ??= balance.requestCount
+    if (balance.requestCount === this.#requestCountBeforeFinalRound) {
       this.#command(({ controller }) => controller.requestBalancing())
       return 'the cluster has not finished its final balancing round'
     }
@@ -282,7 +282,7 @@ export class Operator {
     const configs = new Map([
       ['segment.ms', String(segmentMs)],
       ['retention.ms', '-1'],
-      ...(isCompacted ? COMPACTED : []),
+      ...(isCompacted ? COMPACTED_TOPIC_CONFIGS : []),
     ])
     const command = { name, partitionCount, replicationFactor, configs }
     const { world } = this.#cluster

@@ -12,7 +12,7 @@ export class HostClock {
   #rate = 1
   #offsetMs = 0
   /** The total by which `shift` has moved the date. Negative if the date was moved back. */
-  #setMs = 0
+  #dateShiftMs = 0
   #sinceMs = 0
 
   constructor(world: World) {
@@ -20,7 +20,7 @@ export class HostClock {
   }
 
   nowMs(): number {
-    return START_MS + Math.floor(this.#setMs + this.monotonicMs())
+    return START_MS + Math.floor(this.#dateShiftMs + this.monotonicMs())
   }
 
   /** The time since the start, by this clock. */
@@ -37,7 +37,7 @@ export class HostClock {
 
   /** Moves the date forward or back. Timers are unaffected, because they use the monotonic clock. */
   shift(byMs: number): void {
-    this.#setMs += byMs
+    this.#dateShiftMs += byMs
   }
 
   /** The clock as a process sees it; its timers end with the process. */

@@ -93,9 +93,9 @@ export class SimDisk {
   hangThenFail(forMs: number): boolean {
     if (this.#hangsUntilMs > this.#world.now) return false
     this.#hangsUntilMs = this.#world.now + forMs
-    const affectedShare = this.#random.pick([1, 1, 0.5, 0])
+    const affectedFraction = this.#random.pick([1, 1, 0.5, 0])
     this.#world.after(forMs, () => {
-      if (!this.#healed) this.fileSystem.failWriteBack(() => this.#random.next() < affectedShare)
+      if (!this.#healed) this.fileSystem.failWriteBack(() => this.#random.next() < affectedFraction)
     })
     return true
   }
@@ -115,12 +115,12 @@ export class SimDisk {
     this.freeSpace()
   }
 
-  /** Shrinks the disk until only the fraction `freeShare` of it is free. */
-  fillUpTo(freeShare: number): void {
+  /** Shrinks the disk until only the fraction `freeFraction` of it is free. */
+  fillUpTo(freeFraction: number): void {
     const { fileSystem } = this
     let usedBytes = 0
     for (const path of fileSystem.paths) usedBytes += fileSystem.inode(path)?.content.length ?? 0
-    fileSystem.resizeDisk(Math.ceil(usedBytes / (1 - freeShare)))
+    fileSystem.resizeDisk(Math.ceil(usedBytes / (1 - freeFraction)))
   }
 
   /** Handles a process exit. The host keeps running, so no data is lost. */

@@ -16,7 +16,7 @@ import { keyFor } from './compacted-ledger.ts'
 import { encodeValueName } from './history.ts'
 import { START_MS } from './sim-clock.ts'
 
-interface Pending {
+interface PendingBatch {
   readonly baseSequence: number
   readonly recordCount: number
   readonly bytes: Buffer
@@ -31,17 +31,17 @@ const PENDING_MAX = 20
 const TIMEOUT_MS = 3000
 
 /** Sends and retries the batches of one producer for one partition. */
-export class ProducerLane {
+export class PartitionProducer {
   readonly partition: ClientPartition
   readonly #clients: ClientHost
   readonly #producerId: number
-  #pending: Pending[] = []
+  #pending: PendingBatch[] = []
   #sequence = 0
   /** Incremented whenever the batches in flight are abandoned for a retry. */
   #attempt = 0
   #leader: number
   #connection: Connection = connect()
-  #waiting = false
+  #isBackingOff = false
   /** Whether anything was acknowledged since the last failure. */
   #established = false
   #closed = false
@@ -66,7 +66,7 @@ export class ProducerLane {
     const bytes = this.#build(baseSequence, recordCount, valueBytes)
     this.#pending.push({ baseSequence, recordCount, bytes, attempt: -1 })
     this.#clients.record(this.partition, { kind: 'invoke', ...this.#values(baseSequence, recordCount) })
-    this.#pump()
+    this.#sendPending()
   }
 
   /** Called when the topic is deleted. The outcome of the batches in flight stays unknown. */
@@ -97,14 +97,14 @@ export class ProducerLane {
     return { at: this.#clients.world.now, producer: this.#producerId, partition: this.partition.number, first, count }
   }
 
-  #pump(): void {
-    if (this.#waiting) return
+  #sendPending(): void {
+    if (this.#isBackingOff) return
     for (const pending of this.#pending.slice(0, this.#established ? IN_FLIGHT_MAX : 1)) {
       if (pending.attempt !== this.#attempt) this.#send(pending)
     }
   }
 
-  #send(pending: Pending): void {
+  #send(pending: PendingBatch): void {
     const attempt = this.#attempt
     pending.attempt = attempt
     const { topic, topicId, partition } = this.partition
@@ -134,10 +134,10 @@ export class ProducerLane {
     })
   }
 
-  #onResponse(pending: Pending, outcome: ProduceOutcome | null): void {
+  #onResponse(pending: PendingBatch, outcome: ProduceOutcome | null): void {
     if (this.#closed) return
-    const done = outcome?.kind === 'ok' ? outcome.baseOffset : isOldDuplicate(outcome) ? -1 : null
-    if (done === null) {
+    const ackedOffset = outcome?.kind === 'ok' ? outcome.baseOffset : isOldDuplicate(outcome) ? -1 : null
+    if (ackedOffset === null) {
       this.#retry(outcome?.kind === 'error' ? outcome.error : null)
       return
     }
@@ -146,9 +146,9 @@ export class ProducerLane {
     const { baseSequence, recordCount } = pending
     const durability = outcome?.kind === 'ok' ? outcome.durability : 'fsynced'
     const values = this.#values(baseSequence, recordCount)
-    this.#clients.record(this.partition, { kind: 'ok', ...values, offset: done, acks: 'all', durability })
+    this.#clients.record(this.partition, { kind: 'ok', ...values, offset: ackedOffset, acks: 'all', durability })
     this.#clients.acknowledgedCount += recordCount
-    this.#pump()
+    this.#sendPending()
   }
 
   /** Resends all unacknowledged batches after a backoff, possibly to another broker. */
@@ -162,10 +162,10 @@ export class ProducerLane {
     this.#established = false
     this.#connection = connect()
     this.#leader = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
-    this.#waiting = true
+    this.#isBackingOff = true
     this.#clients.world.after(this.#clients.backoffMs(), () => {
-      this.#waiting = false
-      this.#pump()
+      this.#isBackingOff = false
+      this.#sendPending()
     })
   }
 }

@@ -33,7 +33,7 @@ export interface TransactionLoad {
 }
 
 /** A transaction's writes to one partition. */
-interface Part {
+interface PartitionWrites {
   readonly partition: ClientPartition
   readonly batches: readonly Buffer[]
 }
@@ -51,9 +51,9 @@ const GIVE_UP_MS_MAX = 300
 /** The probability that a client disappears. If it was about to commit, it sends that request first. */
 const VANISH_CHANCE = 0.1
 /** Transaction timeouts in ms; 0 = the default. */
-const OPEN_MS_MAX = [0, 1000, 4000]
-const LATE_CHANCE = 0.3
-const LATE_MS_MAX = 3000
+const TRANSACTION_TIMEOUTS_MS = [0, 1000, 4000]
+const RESEND_CHANCE = 0.3
+const RESEND_DELAY_MS_MAX = 3000
 
 export class SimTransactions {
   readonly #clients: ClientHost
@@ -64,9 +64,9 @@ export class SimTransactions {
   /** By partition, the markers that the coordinator sends for the last transaction. */
   readonly #markers = new Map<number, TransactionEnd>()
   /** The number of the next transaction in the history. */
-  #number = 0
+  #nextTransactionNumber = 0
   /** The id of the next transaction, if known. */
-  #next: TransactionId | null = null
+  #nextTransactionId: TransactionId | null = null
   /** Transactions in progress. */
   #openCount = 0
 
@@ -93,10 +93,10 @@ export class SimTransactions {
     this.#openCount++
     // A new producer id may write to a partition before the previous id's markers arrive there. Forget those markers,
     // because resending one is only valid if the partition already has it.
-    if (this.#next === null) this.#markers.clear()
-    const id = this.#next ?? (await this.#init())
-    this.#next = null
-    const transaction = this.#number++
+    if (this.#nextTransactionId === null) this.#markers.clear()
+    const id = this.#nextTransactionId ?? (await this.#init())
+    this.#nextTransactionId = null
+    const transaction = this.#nextTransactionNumber++
     const { producerId, producerEpoch } = id
     this.#clients.world.note(null, () => `transaction ${transaction} of ${producer} is ${producerId}:${producerEpoch}`)
     const count = random.between(1, Math.min(PARTITIONS_MAX, partitions.length))
@@ -111,7 +111,7 @@ export class SimTransactions {
     state.isDecided = true
     const outcome =
       Array.isArray(isWritten) && !isWritten.includes(false) && random.chance(COMMIT_CHANCE) ? 'commit' : 'abort'
-    const [{ partition: some }] = parts as [Part]
+    const [{ partition: some }] = parts as [PartitionWrites]
     const record = (
       event: { readonly kind: 'commit' } | { readonly kind: 'ended'; readonly outcome: 'ok' | 'failed' | 'unknown' },
     ): void => {
@@ -127,9 +127,9 @@ export class SimTransactions {
     const response = isVanishing ? null : await this.#end(id, outcome, parts)
     const isCommitted = outcome === 'commit' && response?.error === null
     record({ kind: 'ended', outcome: isCommitted ? 'ok' : isVanishing && outcome === 'commit' ? 'unknown' : 'failed' })
-    this.#next = response?.next ?? null
+    this.#nextTransactionId = response?.next ?? null
     this.#openCount--
-    if (random.chance(LATE_CHANCE)) void this.#repeatBatch(random.pick(parts))
+    if (random.chance(RESEND_CHANCE)) void this.#repeatBatch(random.pick(parts))
     for (const { partition } of parts) {
       const marker = { ...id, nextEpoch: producerEpoch + 1, isCommit: isCommitted, coordinatorEpoch: 1 }
       if (isVanishing) this.#markers.delete(partition.number)
@@ -139,7 +139,7 @@ export class SimTransactions {
 
   /** Obtains a producer id and epoch for the next transaction. Retries until it succeeds. */
   async #init(): Promise<TransactionId> {
-    const timeoutMs = this.#load.random.pick(OPEN_MS_MAX)
+    const timeoutMs = this.#load.random.pick(TRANSACTION_TIMEOUTS_MS)
     for (;;) {
       const found = await this.#callAnyBroker((core, context) =>
         core.clients.transactions.api.init(context, 1, timeoutMs),
@@ -151,7 +151,7 @@ export class SimTransactions {
   }
 
   /** Commits or aborts a transaction. Retries until the request succeeds or fails permanently. */
-  async #end(id: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndResponse> {
+  async #end(id: TransactionId, outcome: Outcome, parts: readonly PartitionWrites[]): Promise<EndResponse> {
     for (;;) {
       const response = await this.#requestEnd(id, outcome, parts)
       if (response !== null && (response.error === null || !response.error.retriable)) return response
@@ -160,7 +160,11 @@ export class SimTransactions {
     }
   }
 
-  async #requestEnd(transaction: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndResponse | null> {
+  async #requestEnd(
+    transaction: TransactionId,
+    outcome: Outcome,
+    parts: readonly PartitionWrites[],
+  ): Promise<EndResponse | null> {
     const partitions = parts.map(({ partition: { topic, partition, topicId } }) => ({ topic, partition, topicId }))
     const ending = { transaction, outcome, partitions, groupIds: [] }
     const found = await this.#callAnyBroker((core, context) => core.clients.transactions.api.end(context, [ending]))
@@ -187,7 +191,7 @@ export class SimTransactions {
     })
   }
 
-  #build(partition: ClientPartition, id: TransactionId, transaction: number): Part {
+  #build(partition: ClientPartition, id: TransactionId, transaction: number): PartitionWrites {
     const { random, producer } = this.#load
     const { number } = partition
     const { now } = this.#clients.world
@@ -212,7 +216,7 @@ export class SimTransactions {
    * Writes the batches in order, each until it is acknowledged, permanently rejected or abandoned.
    * @returns whether all were acknowledged.
    */
-  async #write({ partition, batches }: Part, state: { readonly isDecided: boolean }): Promise<boolean> {
+  async #write({ partition, batches }: PartitionWrites, state: { readonly isDecided: boolean }): Promise<boolean> {
     for (const bytes of batches) {
       for (;;) {
         if (state.isDecided) return false
@@ -229,9 +233,9 @@ export class SimTransactions {
     return true
   }
 
-  async #repeatBatch({ partition, batches }: Part): Promise<void> {
+  async #repeatBatch({ partition, batches }: PartitionWrites): Promise<void> {
     const { random } = this.#load
-    await this.#pause(random.between(1, LATE_MS_MAX))
+    await this.#pause(random.between(1, RESEND_DELAY_MS_MAX))
     await this.#produce(partition, random.pick(batches))
   }
 
@@ -243,7 +247,7 @@ export class SimTransactions {
     const { random } = this.#load
     const marker = this.#markers.get(partition.number)
     this.#markers.delete(partition.number)
-    if (marker !== undefined && random.chance(LATE_CHANCE)) void this.#sendMarker(partition, marker)
+    if (marker !== undefined && random.chance(RESEND_CHANCE)) void this.#sendMarker(partition, marker)
   }
 
   #produce(partition: ClientPartition, bytes: Buffer): Promise<ProduceOutcome | null> {

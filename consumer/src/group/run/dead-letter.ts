@@ -97,7 +97,7 @@ export class DeadLetterTopics {
           }
           return
         }
-        wanted = await this.#planned(name, source, signal)
+        wanted = await this.#newTopicSettings(name, source, signal)
         await this.#client.admin.createTopic(wanted, { signal })
         const { name: topic, ...settings } = wanted
         const text = 'the dead-letter topic did not exist and was created'
@@ -120,7 +120,7 @@ export class DeadLetterTopics {
     }
   }
 
-  async #planned(name: string, source: string | null, signal: AbortSignal): Promise<NewTopic> {
+  async #newTopicSettings(name: string, source: string | null, signal: AbortSignal): Promise<NewTopic> {
     const topics: TopicMetadata[] = []
     for (const each of source === null ? await this.#topicsOfGroup(signal) : [source]) {
       const topic = await this.#describe(each, signal)

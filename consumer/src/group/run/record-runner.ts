@@ -125,7 +125,7 @@ export class RecordRunner<K, V> {
   async #handleAll(records: RecordIterator<K, V>): Promise<void> {
     const { inFlightMax } = this.#run
     try {
-      await this.#findDeadLetterTopic()
+      await this.#ensureDeadLetterTopic()
       for (;;) {
         await this.#tasks.waitForCapacity(inFlightMax)
         if (this.#series?.isFull) await this.#waitForOutputCapacity(this.#series)
@@ -168,7 +168,7 @@ export class RecordRunner<K, V> {
    * Creates the dead-letter topic in advance if it is missing, so that a failure to create it ends the run at its
    * start.
    */
-  async #findDeadLetterTopic(): Promise<void> {
+  async #ensureDeadLetterTopic(): Promise<void> {
     const { onError } = this.#run
     const final = typeof onError === 'function' ? null : onError.final
     const deadLetter = typeof final === 'object' ? final?.deadLetter : null
@@ -199,7 +199,7 @@ export class RecordRunner<K, V> {
 
   #begin(task: Task<K, V>): void {
     const { record, partition } = task
-    if (partition.leaving.aborted || this.#stopping.signal.aborted) leave(task)
+    if (partition.leaving.aborted || this.#stopping.signal.aborted) abandonAndNotify(task)
     else this.#tasks.add(this.#keyOf(record, partition), task)
   }
 
@@ -209,7 +209,8 @@ export class RecordRunner<K, V> {
   }
 
   #remove(predicate: (task: Task<K, V>) => boolean): void {
-    for (const task of [...this.#poisonSearch.remove(predicate), ...this.#tasks.remove(predicate)]) leave(task)
+    for (const task of [...this.#poisonSearch.remove(predicate), ...this.#tasks.remove(predicate)])
+      abandonAndNotify(task)
   }
 
   #reportSettled({ outputs, onSettled = () => {} }: Task<K, V>): void {
@@ -340,7 +341,7 @@ function abandon<K, V>({ entry, outputs }: Task<K, V>): void {
   else outputs.drop()
 }
 
-function leave<K, V>(task: Task<K, V>): void {
+function abandonAndNotify<K, V>(task: Task<K, V>): void {
   abandon(task)
   task.onSettled?.()
 }

@@ -27,7 +27,7 @@ export async function* readCluster(
   readOptions: ClusterReadOptions,
 ): AsyncGenerator<SourceChunk, void, undefined> {
   const cursor: ReadCursor = { position: options.fromOffset, lastEpoch: 0 }
-  const attempts = new Attempts(client, split, options.signal, readOptions)
+  const attempts = new ReadAttempts(client, split, options.signal, readOptions)
   while (cursor.position < split.endOffset) {
     try {
       const broker = await attempts.broker()
@@ -97,7 +97,7 @@ function batchesIn(split: ReplaySplit, bytes: Buffer, position: number): BatchVi
 }
 
 /** Chooses the broker of each attempt and decides whether a failure is final. */
-class Attempts {
+class ReadAttempts {
   readonly #client: Client
   readonly #split: ReplaySplit
   readonly #signal: AbortSignal | undefined
@@ -128,7 +128,7 @@ class Attempts {
     const live = new Set((await metadata.topic(topic, { signal })).partitions[partition]?.liveReplicas)
     const brokers = metadata.brokers.filter(({ brokerId }) => brokerId !== null && live.has(brokerId))
     // Spreads the splits of a partition over its replicas, in the same way in every run.
-    return brokers.length === 0 ? leader : brokers[spread(partition, startOffset) % brokers.length]!
+    return brokers.length === 0 ? leader : brokers[splitHash(partition, startOffset) % brokers.length]!
   }
 
   succeeded(): void {
@@ -186,6 +186,6 @@ class Attempts {
 }
 
 /** A pseudo-random number that is the same for a split in every run. */
-function spread(partition: number, startOffset: number): number {
+function splitHash(partition: number, startOffset: number): number {
   return (Math.imul(partition + 1, 0x9e37_79b1) ^ Math.imul(startOffset | 0, 0x85eb_ca6b)) >>> 8
 }

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayFilter } from '../read-options.ts'
-import { KEEPS_TEXT, keptNumber, parseVerbatim } from '../sinks/exact-json.ts'
+import { keptNumber, parseVerbatim, SUPPORTS_RAW_JSON } from '../sinks/exact-json.ts'
 import { fieldAt } from '../sinks/field-path.ts'
 
 /** `~` is a regular expression that matches somewhere in the text. */
@@ -185,7 +185,7 @@ function comparer(comparison: Comparison, operand: WhereCondition['operand']): (
     const pattern = patternOf(String(operand))
     return (value) => typeof value === 'string' && pattern.test(value)
   }
-  if (typeof operand === 'object' && operand !== null && !KEEPS_TEXT) {
+  if (typeof operand === 'object' && operand !== null && !SUPPORTS_RAW_JSON) {
     throw new StratalogError('INVALID_REQUEST', `this Node does not keep all digits of ${operand.integer}`, {
       hint: 'Use Node 22 or later to compare integers beyond 2^53.',
     })

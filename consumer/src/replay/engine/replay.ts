@@ -123,7 +123,7 @@ class ReplayRun {
   async #prepare(manifest: ReplayManifest, found: LoadedJournal | null): Promise<void> {
     const { sink, source, filter, signal } = this.#options
     const { skipCorrupt, onDeleted } = this.#resolved
-    const asked = this.#asked()
+    const asked = this.#requestedSettings()
     if (found !== null) {
       checkSameReplay(this.#directory?.path ?? '', found.header, manifest, asked)
       this.#directory?.clean(manifest)
@@ -139,7 +139,7 @@ class ReplayRun {
   }
 
   /** Settings that a resumed run must repeat. */
-  #asked(): Readonly<Record<string, unknown>> {
+  #requestedSettings(): Readonly<Record<string, unknown>> {
     const { sink, filter, request } = this.#options
     return {
       sink: sink.kind === 'records' ? (sink.name ?? sink.kind) : sink.kind === 'module' ? sink.url : sink.kind,

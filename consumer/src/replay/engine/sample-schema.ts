@@ -15,7 +15,7 @@ import {
   POSITION_COLUMNS,
   REST_COLUMN,
 } from '../sinks/columns.ts'
-import { KEEPS_TEXT, parseVerbatim } from '../sinks/exact-json.ts'
+import { parseVerbatim, SUPPORTS_RAW_JSON } from '../sinks/exact-json.ts'
 import { fitsTextColumn } from '../sinks/field-cell.ts'
 import { COMPRESSIONS, checkForm, type FileForm, unsupported } from '../sinks/file-format.ts'
 import { SchemaInference } from '../sinks/schema-inference.ts'
@@ -66,18 +66,18 @@ export async function resolveForm(
   }
   if (format === 'ndjson' && fields === undefined) return bytesForm(wanted === 'auto' ? 'text' : wanted)
   if (wanted === 'raw' || wanted === 'text') return bytesForm(wanted)
-  if (!KEEPS_TEXT) {
+  if (!SUPPORTS_RAW_JSON) {
     const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
     throw unsupported(message, 'Use Node 22 or later, or columns of the kind text or raw.')
   }
   const directories = requested.kind === 'files' && format !== 'ndjson' ? DIRECTORY_COLUMNS : []
-  const own = place ? [...POSITION_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
+  const builtInColumnNames = place ? [...POSITION_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
   const jsonForm = (named: readonly Column[], chosen: boolean): FileForm =>
     form({ mode: 'json', fields: named, place, ...(place ? { rest: true } : {}), ...(chosen ? { chosen } : {}) })
   if (fields !== undefined) {
     // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
     checkSchema({ mode: 'json', fields, place, rest: place })
-    const times = new TimePrecisionInference(nameColumns(fields, [...directories, ...own]))
+    const times = new TimePrecisionInference(nameColumns(fields, [...directories, ...builtInColumnNames]))
     if (times.needsSample && (format === 'parquet' || format === 'arrow')) {
       await takeSample(source, manifest, options, (value) => times.add(jsonOf(value)))
     }
@@ -94,7 +94,7 @@ export async function resolveForm(
   })
   const { objectCount, otherCount } = inference
   if (wanted === 'json' || isMajority(objectCount, objectCount + otherCount)) {
-    return jsonForm(nameColumns(inference.fields(), [...directories, ...own]), false)
+    return jsonForm(nameColumns(inference.fields(), [...directories, ...builtInColumnNames]), false)
   }
   // Short binary values are often valid UTF-8 by chance. Values with control characters therefore count as text only if
   // every value is text.
@@ -116,7 +116,7 @@ async function takeSample(
   options: SampleOptions,
   take: (value: Buffer) => void,
 ): Promise<void> {
-  const splits = spread(manifest.splits)
+  const splits = sampledSplits(manifest.splits)
   const seen = { recordCount: 0, bytes: 0 }
   for (const [index, split] of splits.entries()) {
     // The limits are cumulative, so budget that a small split leaves unused goes to the following splits.
@@ -138,7 +138,7 @@ async function takeSample(
 }
 
 /** At most `SPLITS_MAX` splits, evenly spread over all. */
-function spread(splits: readonly ReplaySplit[]): readonly ReplaySplit[] {
+function sampledSplits(splits: readonly ReplaySplit[]): readonly ReplaySplit[] {
   if (splits.length <= SPLITS_MAX) return splits
   return Array.from({ length: SPLITS_MAX }, (_, index) => splits[Math.floor((index * splits.length) / SPLITS_MAX)]!)
 }

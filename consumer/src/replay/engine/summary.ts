@@ -54,10 +54,10 @@ export interface ReplaySummary extends SplitCounts {
   readonly durationMs: number
 }
 
-type RunFacts = 'form' | 'resumedSplitCount' | 'startedAtMs' | 'finishedAtMs' | 'durationMs'
+type RunSummaryField = 'form' | 'resumedSplitCount' | 'startedAtMs' | 'finishedAtMs' | 'durationMs'
 
 export function summarize(
-  parts: Pick<ReplaySummary, RunFacts> & {
+  parts: Pick<ReplaySummary, RunSummaryField> & {
     readonly manifest: ReplayManifest
     readonly results: readonly SplitResult[]
   },
@@ -112,8 +112,14 @@ function sumOf(results: readonly SplitCounts[]): SplitCounts {
 function partitionsOf(manifest: ReplayManifest, byId: ReadonlyMap<string, SplitResult>): PartitionSummary[] {
   return manifest.topics.flatMap(({ topic, partitions }) =>
     partitions.map(({ partition, startOffset, endOffset }) => {
-      const own = manifest.splits.filter((split) => split.topic === topic && split.partition === partition)
-      return { topic, partition, startOffset, endOffset, ...sumOf(own.flatMap(({ id }) => byId.get(id) ?? [])) }
+      const partitionSplits = manifest.splits.filter((split) => split.topic === topic && split.partition === partition)
+      return {
+        topic,
+        partition,
+        startOffset,
+        endOffset,
+        ...sumOf(partitionSplits.flatMap(({ id }) => byId.get(id) ?? [])),
+      }
     }),
   )
 }

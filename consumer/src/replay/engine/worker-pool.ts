@@ -88,7 +88,7 @@ export class WorkerPool {
       message: (message) => this.#receive(thread, message),
       ended: (cause) => {
         this.#threads.delete(thread)
-        if (!this.#isClosing) this.#lost(thread, cause)
+        if (!this.#isClosing) this.#onThreadEnded(thread, cause)
       },
     })
     const thread: Thread = { worker, split: null }
@@ -140,7 +140,7 @@ export class WorkerPool {
     this.#withHeader = false
   }
 
-  #lost({ split }: Thread, cause: unknown): void {
+  #onThreadEnded({ split }: Thread, cause: unknown): void {
     const during = split === null ? '' : ` while it read ${split.id}`
     const why = cause instanceof Error ? `: ${cause.message}` : ''
     this.#reject(new StratalogError('WORKER_FAILED', `a worker thread ended${during}${why}`, { cause }))

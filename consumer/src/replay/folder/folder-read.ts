@@ -130,7 +130,7 @@ async function* readSegment(
   const chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.max(CHUNK_BYTES_MIN, options.prefetchBytes / 2))
   // The CRC does not cover the leader epoch. With `skipCorrupt` the epoch is not checked, so that no records are
   // skipped merely because of a wrong epoch.
-  const known = (offset: number): number | null => epochAt(state.checkpoint, offset)
+  const knownEpochAt = (offset: number): number | null => epochAt(state.checkpoint, offset)
   let leaderEpoch = minEpoch
   while (location.offset < endOffset) {
     let corruption: { readonly position: number; readonly offset: number; readonly reason: string } | null = null
@@ -140,7 +140,7 @@ async function* readSegment(
       endOffset,
       chunkBytes,
       minEpoch: options.skipCorrupt ? null : leaderEpoch,
-      epochAt: known,
+      epochAt: knownEpochAt,
     }
     for await (const step of scanSegment(file, scan)) {
       if (step.kind === 'corruption') {

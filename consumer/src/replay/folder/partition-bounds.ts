@@ -62,7 +62,7 @@ export async function partitionState(
 ): Promise<PartitionState> {
   // Read the committed offsets before listing the files, so that the files contain at least those offsets.
   const committed = await dataDir.committed(found)
-  const { checkpoint, segments } = await settledFiles(found.directory)
+  const { checkpoint, segments } = await consistentFiles(found.directory)
   // A directory copied from Kafka has neither a checkpoint nor committed offsets. Its log starts at the first segment.
   const isKnown = checkpoint !== null || committed !== null
   const logStartOffset = isKnown
@@ -84,7 +84,7 @@ export async function partitionState(
 }
 
 /** Reads a consistent pair of checkpoint and file list, although a broker may write between the reads. */
-async function settledFiles(
+async function consistentFiles(
   directory: string,
 ): Promise<{ readonly checkpoint: LogCheckpoint | null; readonly segments: readonly SegmentFile[] }> {
   let checkpoint = await readCheckpoint(directory)

@@ -74,7 +74,7 @@ export async function* scanSegment(file: FileHandle, options: ScanOptions): Asyn
 }
 
 /** The result of `takeBatches`. `neededBytes` is the size to read for the next batch; 0 = the scan is complete. */
-interface Taken {
+interface TakeResult {
   readonly batches: readonly BatchView[]
   readonly wholeBytes: number
   readonly neededBytes: number
@@ -82,10 +82,10 @@ interface Taken {
 }
 
 /** Moves `cursor` to the end of the valid batches at the start of the buffer. */
-function takeBatches(buffer: Buffer, isFileEnd: boolean, cursor: ScanCursor, options: ScanOptions): Taken {
+function takeBatches(buffer: Buffer, isFileEnd: boolean, cursor: ScanCursor, options: ScanOptions): TakeResult {
   const batches: BatchView[] = []
   let at = 0
-  const stop = (neededBytes: number, fault: string | null = null): Taken => ({
+  const stop = (neededBytes: number, fault: string | null = null): TakeResult => ({
     batches,
     wholeBytes: at,
     neededBytes,

@@ -26,26 +26,30 @@ interface BatchStart {
  * only if the checkpoint shows that its largest timestamp is too early.
  */
 export async function offsetForTime(state: PartitionState, timestampMs: number): Promise<number | null> {
-  const newest = new Map(state.checkpoint?.sealed.map(({ baseOffset, maxTimestamp }) => [baseOffset, maxTimestamp]))
+  const maxTimestamps = new Map(
+    state.checkpoint?.sealed.map(({ baseOffset, maxTimestamp }) => [baseOffset, maxTimestamp]),
+  )
   const missing = state.missing.find(({ startOffset, endOffset }) => {
     const bases = segmentBases(state.checkpoint).filter((base) => base < endOffset && base >= startOffset)
-    return bases.length === 0 || bases.some((base) => (newest.get(base) ?? Number.POSITIVE_INFINITY) >= timestampMs)
+    return (
+      bases.length === 0 || bases.some((base) => (maxTimestamps.get(base) ?? Number.POSITIVE_INFINITY) >= timestampMs)
+    )
   })
-  const found = await firstPresent(state, newest, timestampMs)
+  const found = await firstPresent(state, maxTimestamps, timestampMs)
   if (missing === undefined) return found
   return found === null ? missing.startOffset : Math.min(found, missing.startOffset)
 }
 
 async function firstPresent(
   state: PartitionState,
-  newest: ReadonlyMap<number, number>,
+  maxTimestamps: ReadonlyMap<number, number>,
   timestampMs: number,
 ): Promise<number | null> {
   const { segments, logStartOffset, committedEnd } = state
   for (const [index, segment] of segments.entries()) {
     const endOffset = segments[index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER
     if (endOffset <= logStartOffset || segment.baseOffset >= committedEnd) continue
-    const maxTimestamp = newest.get(segment.baseOffset)
+    const maxTimestamp = maxTimestamps.get(segment.baseOffset)
     if (maxTimestamp !== undefined && maxTimestamp < timestampMs) continue
     const range = { logStartOffset, endOffset: Math.min(endOffset, committedEnd) }
     const found = await withFile(segment, (file) => searchSegment(file, segment, range, timestampMs))

@@ -15,7 +15,7 @@ interface ExactJson {
 
 const EXACT = JSON as unknown as ExactJson
 /** Whether this runtime can keep the text of a number: Node 22 and later. */
-export const KEEPS_TEXT: boolean = typeof EXACT.rawJSON === 'function'
+export const SUPPORTS_RAW_JSON: boolean = typeof EXACT.rawJSON === 'function'
 /**
  * A quick test for numbers that JavaScript might write differently: those with many digits, a fraction that ends in 0,
  * an exponent, a negative zero, or a very small fraction.
@@ -32,14 +32,16 @@ const INT64_MIN = -(2n ** 63n)
 
 /** Like `JSON.parse`, but keeps the source text of numbers that would otherwise change. Errors: SyntaxError. */
 export function parseVerbatim(text: string): unknown {
-  return KEEPS_TEXT && MAY_CHANGE.test(text) && changes(text) ? EXACT.parse(text, keepText) : JSON.parse(text)
+  return SUPPORTS_RAW_JSON && MAY_CHANGE.test(text) && hasChangingNumber(text)
+    ? EXACT.parse(text, keepText)
+    : JSON.parse(text)
 }
 
 /**
  * Whether any number in the text would change. Most long numbers are doubles that JavaScript writes identically, and
  * those do not need the slow parser.
  */
-function changes(text: string): boolean {
+function hasChangingNumber(text: string): boolean {
   for (const [number] of text.matchAll(NUMBERS)) if (!isAsWritten(Number(number), number)) return true
   return false
 }
@@ -55,7 +57,7 @@ function keepText(_key: string, value: unknown, { source }: { readonly source?: 
 
 /** The text of a number that was kept; null for any other value. */
 export function keptNumber(value: unknown): string | null {
-  return KEEPS_TEXT && EXACT.isRawJSON(value) ? (value as RawNumber).rawJSON : null
+  return SUPPORTS_RAW_JSON && EXACT.isRawJSON(value) ? (value as RawNumber).rawJSON : null
 }
 
 /** Returns the number as a 64-bit integer, or null if it is not one; `5.0` and `5e3` are integers. */

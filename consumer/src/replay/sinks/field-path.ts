@@ -24,8 +24,8 @@ export function fieldAt(value: unknown, path: readonly string[], start = 0): unk
 export function fieldReader(name: string): (object: Readonly<Record<string, unknown>>) => unknown {
   const path = name.split('.')
   return (object) => {
-    const own = ownField(object, name)
-    return own !== undefined || path.length === 1 ? own : fieldAt(object, path)
+    const topLevelValue = ownField(object, name)
+    return topLevelValue !== undefined || path.length === 1 ? topLevelValue : fieldAt(object, path)
   }
 }
 

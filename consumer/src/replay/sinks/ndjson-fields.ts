@@ -12,13 +12,13 @@ export class NdjsonFields {
   readonly #prefixes: readonly string[]
   readonly #hasRest: boolean
 
-  constructor(schema: OutputSchema, place: TopicPartition) {
+  constructor(schema: OutputSchema, topicPartition: TopicPartition) {
     // Treat `string` columns as `json`. `string` is the default type and accepts any value, and JSON output need not
     // convert values to text.
     const fields = schema.fields.map(
       (column): Column => (column.type === 'string' ? { ...column, type: 'json' } : column),
     )
-    this.shaper = new RowShaper({ ...schema, fields, place: false }, place)
+    this.shaper = new RowShaper({ ...schema, fields, place: false }, topicPartition)
     this.#prefixes = this.shaper.columns.map(({ name }) => `${JSON.stringify(name)}:`)
     this.#hasRest = this.shaper.columns[0] === REST_COLUMN
   }

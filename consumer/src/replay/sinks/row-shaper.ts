@@ -93,20 +93,20 @@ export class RowShaper {
       row[4] = headersCell(record.headers)
     }
     const object = objectIn(record.value)
-    if (typeof object === 'string') return this.#shapeOther(record, object)
+    if (typeof object === 'string') return this.#shapeNonObject(record, object)
     let rest: Rest
     try {
       rest = this.#shapeFields(object, record)
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
-      return this.#shapeOther(record, TOO_DEEP)
+      return this.#shapeNonObject(record, TOO_DEEP)
     }
     if (isWithRest) row[this.#fieldStart - 1] = rest.size === 0 ? null : restText(rest)
     return isWithRest || rest.size === 0 ? null : this.#rejectReasonOf(rest, object)
   }
 
   /** Fills the row of a value without fields. @param reason why it has none. */
-  #shapeOther({ value, offset }: LogRecord, reason: string): string | null {
+  #shapeNonObject({ value, offset }: LogRecord, reason: string): string | null {
     const { row } = this
     const isWithRest = this.#schema.rest === true
     row.fill(null, this.#fieldStart)

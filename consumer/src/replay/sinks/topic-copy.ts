@@ -93,7 +93,7 @@ class TopicCopy implements RecordSink {
    * The records that an earlier run wrote after its last finished split, as 4-byte fingerprints by destination
    * partition. Each list is in reverse order, so that the next record can be popped.
    */
-  readonly #present = new Map<number, number[]>()
+  readonly #writtenFingerprints = new Map<number, number[]>()
   #partitionCount = 0
 
   constructor(options: TopicCopyOptions) {
@@ -120,7 +120,7 @@ class TopicCopy implements RecordSink {
       const split = { id, topic, topicId, partition, startOffset, endOffset, bytes: 0, leaderEpoch: null, hosts: [] }
       const present = endOffset > startOffset ? await this.#readPresent(split) : []
       if (present.length > 0 && !isResumed) throw notEmpty(topic, partition)
-      this.#present.set(partition, present)
+      this.#writtenFingerprints.set(partition, present)
     }
   }
 
@@ -129,7 +129,7 @@ class TopicCopy implements RecordSink {
     const { topic } = this.#options
     for (const record of records) {
       const partition = this.#partitionOf(record, split.partition)
-      const present = this.#present.get(partition)?.pop()
+      const present = this.#writtenFingerprints.get(partition)?.pop()
       if (present === undefined) {
         const { key, value, headers, timestamp } = record
         batch.push({ topic, partition, key, value, headers, ...(timestamp < 0 ? {} : { timestamp }) })

@@ -57,10 +57,7 @@ const ROLES = {
   'do everything with the topic': { type: 'topic', operations: ['all'] },
   'change the cluster': { type: 'cluster', operations: ['alter', 'describe'] },
 } as const satisfies Readonly<
-  Record<
-    string,
-    { readonly type: Acl['resourceType']; readonly operations: readonly Acl['operation'][] }
-  >
+  Record<string, { readonly type: Acl['resourceType']; readonly operations: readonly Acl['operation'][] }>
 >
 type Role = keyof typeof ROLES
 
@@ -100,7 +97,14 @@ function AddAcl() {
     <Action
       state={JSON.stringify(acls)}
       preview={preview}
-      words={['acl', 'add', `--${permission}`, user || 'USER', ...operations.flatMap((each) => ['--operation', each]), ...target]}
+      words={[
+        'acl',
+        'add',
+        `--${permission}`,
+        user || 'USER',
+        ...operations.flatMap((each) => ['--operation', each]),
+        ...target,
+      ]}
       button={permission === 'allow' ? 'Allow' : 'Deny'}
       act={() => callApi('createAcls', {}, { acls })}
     >

@@ -10,7 +10,7 @@ import { ApiResponseError, UnreachableError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import { closeDialog, FormButtons } from '../frame/dialog.tsx'
 import { type Tone, Verdict } from '../parts/basics.tsx'
-import { Refusal } from '../parts/section.tsx'
+import { ErrorMessage } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
 
 export interface Preview {
@@ -36,20 +36,20 @@ export interface ActionProps {
 
 const DEBOUNCE_MS = 250
 /** Preview retry interval: a rejected change may become possible, for example when a group's members have left. */
-const RETRY_MS = 3000
+const PREVIEW_RETRY_MS = 3000
 
 export function Action({ state, preview, words, button, act, children }: ActionProps) {
   const outcome = usePreview(state, preview)
   const [typed, setTyped] = useState('')
   const [failure, setFailure] = useState<ApiError | string | null>(null)
-  const [isActing, setIsActing] = useState(false)
+  const [isSubmitting, setIsSubmitting] = useState(false)
   const shown = outcome instanceof ApiResponseError ? null : outcome
   const confirm = shown?.confirm ?? null
   const isReady = shown !== null && !shown.isRefused && (confirm === null || typed === confirm)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
-    if (!isReady || isActing) return
-    setIsActing(true)
+    if (!isReady || isSubmitting) return
+    setIsSubmitting(true)
     setFailure(null)
     try {
       await act()
@@ -60,14 +60,14 @@ export function Action({ state, preview, words, button, act, children }: ActionP
       else if (error instanceof UnreachableError) setFailure('No response: the change may or may not be applied.')
       else throw error
     } finally {
-      setIsActing(false)
+      setIsSubmitting(false)
     }
   }
   return (
     <form onSubmit={submit}>
       {children}
       <div role="status">
-        {outcome instanceof ApiResponseError && <Refusal error={outcome.error} />}
+        {outcome instanceof ApiResponseError && <ErrorMessage error={outcome.error} />}
         {shown !== null && <Verdict tone={shown.tone}>{shown.text}</Verdict>}
         {shown?.details}
       </div>
@@ -88,8 +88,12 @@ export function Action({ state, preview, words, button, act, children }: ActionP
         </p>
       )}
       {typeof failure === 'string' && <Verdict tone="bad">{failure}</Verdict>}
-      {failure !== null && typeof failure === 'object' && <Refusal error={failure} />}
-      <FormButtons submit={button} className={confirm === null ? 'main' : 'danger'} isDisabled={!isReady || isActing} />
+      {failure !== null && typeof failure === 'object' && <ErrorMessage error={failure} />}
+      <FormButtons
+        submit={button}
+        className={confirm === null ? 'main' : 'danger'}
+        isDisabled={!isReady || isSubmitting}
+      />
     </form>
   )
 }
@@ -99,18 +103,18 @@ function usePreview(state: string, preview: () => Promise<Preview>): Preview | A
   const [outcome, setOutcome] = useState<Preview | ApiResponseError | null>(null)
   const isFirst = useRef(true)
   useEffect(() => {
-    let isOver = false
+    let isCancelled = false
     let timer: ReturnType<typeof setTimeout>
     const refreshPreview = async (): Promise<void> => {
       const next = await preview().catch((error: unknown) => (error instanceof ApiResponseError ? error : null))
-      if (isOver) return
+      if (isCancelled) return
       if (next !== null) setOutcome(next)
-      if (next === null || next instanceof ApiResponseError) timer = setTimeout(refreshPreview, RETRY_MS)
+      if (next === null || next instanceof ApiResponseError) timer = setTimeout(refreshPreview, PREVIEW_RETRY_MS)
     }
     timer = setTimeout(refreshPreview, isFirst.current ? 0 : DEBOUNCE_MS)
     isFirst.current = false
     return () => {
-      isOver = true
+      isCancelled = true
       clearTimeout(timer)
     }
   }, [state])

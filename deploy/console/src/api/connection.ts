@@ -21,7 +21,7 @@ const SKEW_MIN_MS = 2000
 /** The current outage; null while the broker responds. */
 export const outage: ReadonlySignal<Outage | null> = lost
 
-let tryAgain: () => Promise<unknown> = () => Promise.resolve()
+let sendProbe: () => Promise<unknown> = () => Promise.resolve()
 let timer: ReturnType<typeof setTimeout> | undefined
 let tries = 0
 
@@ -31,8 +31,8 @@ let tries = 0
  * @param attempt sends any request. The API client reports its outcome to {@link noteResponse} or
  * {@link noteUnreachable}.
  */
-export function retryWith(attempt: () => Promise<unknown>): void {
-  tryAgain = attempt
+export function setProbe(attempt: () => Promise<unknown>): void {
+  sendProbe = attempt
 }
 
 export function noteResponse(date: string | null): void {
@@ -59,7 +59,7 @@ export function retryNow(): void {
   const known = lost.peek()
   if (known !== null) lost.value = { ...known, nextTryAtMs: 0 }
   // The request records its own failure.
-  tryAgain().catch(() => undefined)
+  sendProbe().catch(() => undefined)
 }
 
 /** Returns the cluster's time. It ticks once per second and re-renders the components that read it. */

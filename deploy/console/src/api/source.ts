@@ -12,7 +12,7 @@ import { outage } from './connection.ts'
 
 /** Number of unused sources to cache for back navigation. */
 const UNUSED_MAX = 40
-const EVERY_MS = 5000
+const POLL_INTERVAL_MS = 5000
 
 /** Poll interval in ms; 0 disables polling. A function lets large responses be polled less often. */
 type Interval<Data> = number | ((data: Data) => number)
@@ -22,7 +22,7 @@ export class Source<Data> {
   readonly #data = signal<Data | null>(null)
   readonly #error = signal<ApiError | null>(null)
   readonly #interval: Interval<Data>
-  #users = 0
+  #subscriberCount = 0
   #timer: ReturnType<typeof setTimeout> | undefined
   #pending: Promise<void> | null = null
 
@@ -42,13 +42,13 @@ export class Source<Data> {
   }
 
   get isUsed(): boolean {
-    return this.#users > 0
+    return this.#subscriberCount > 0
   }
 
   use(): () => void {
-    if (this.#users++ === 0) void this.refresh()
+    if (this.#subscriberCount++ === 0) void this.refresh()
     return () => {
-      if (--this.#users === 0) clearTimeout(this.#timer)
+      if (--this.#subscriberCount === 0) clearTimeout(this.#timer)
     }
   }
 
@@ -70,14 +70,14 @@ export class Source<Data> {
       if (error instanceof ApiResponseError) this.#error.value = error.error
       else if (!(error instanceof UnreachableError)) throw error
     }
-    const everyMs = this.#everyMs()
-    if (this.#users > 0 && everyMs > 0) this.#timer = setTimeout(() => this.#poll(), everyMs)
+    const everyMs = this.#pollIntervalMs()
+    if (this.#subscriberCount > 0 && everyMs > 0) this.#timer = setTimeout(() => this.#poll(), everyMs)
   }
 
-  #everyMs(): number {
+  #pollIntervalMs(): number {
     const data = this.#data.peek()
     if (typeof this.#interval === 'number') return this.#interval
-    return data === null ? EVERY_MS : this.#interval(data)
+    return data === null ? POLL_INTERVAL_MS : this.#interval(data)
   }
 
   #poll(): void {
@@ -91,7 +91,7 @@ const sources = new Map<string, Pick<Source<unknown>, 'isUsed' | 'refresh'>>()
 export function useSource<Data>(
   key: string,
   load: () => Promise<Data>,
-  interval: Interval<Data> = EVERY_MS,
+  interval: Interval<Data> = POLL_INTERVAL_MS,
 ): Source<Data> {
   const source = (sources.get(key) as Source<Data> | undefined) ?? new Source(load, interval)
   // The map is in LRU order: the first entry is evicted first.

@@ -7,9 +7,9 @@ import { useSource } from './source.ts'
 type Kind = 'topics' | 'groups'
 
 const NAMES_MAX = 200
-const EVERY_MS = 60_000
+const POLL_INTERVAL_MS = 60_000
 /** Debounce delay, because the visible rows change quickly while the user types or scrolls. */
-const SETTLED_MS = 200
+const DEBOUNCE_MS = 200
 
 export interface Trends {
   readonly of: (name: string) => Values
@@ -24,18 +24,18 @@ export function useTrends(kind: Kind): Trends {
   const load = async (): Promise<TrendList[Kind]> =>
     names === '' ? {} : (await callApi('listTrends', { [kind]: names }))[kind]
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined)
-  const source = useSource(`trends ${kind} ${names}`, load, EVERY_MS)
+  const source = useSource(`trends ${kind} ${names}`, load, POLL_INTERVAL_MS)
   Object.assign(known.current, source.data.value)
   return {
     of: (name) => known.current[name] ?? [],
     show: (next) => {
       clearTimeout(timer.current)
-      timer.current = setTimeout(() => setNames(next.slice(0, NAMES_MAX).map(listed).join(',')), SETTLED_MS)
+      timer.current = setTimeout(() => setNames(next.slice(0, NAMES_MAX).map(escapeListItem).join(',')), DEBOUNCE_MS)
     },
   }
 }
 
 /** Escapes a name for a comma-separated list. */
-function listed(name: string): string {
+function escapeListItem(name: string): string {
   return name.replaceAll('%', '%25').replaceAll(',', '%2C')
 }

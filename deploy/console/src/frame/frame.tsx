@@ -9,7 +9,7 @@ import { durationText } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
 import { secondText } from '../format/times.ts'
 import { Mark } from '../parts/basics.tsx'
-import { Refusal } from '../parts/section.tsx'
+import { ErrorMessage } from '../parts/section.tsx'
 import { DialogHost } from './dialog.tsx'
 import { openKeyList } from './key-list.tsx'
 import { Login, logOut } from './login.tsx'
@@ -26,14 +26,18 @@ export function Frame() {
       <a class="skip" href="#main">
         Skip to the page
       </a>
-      {user === null || user.mustLogIn ? <Bare>{user !== null && <Login />}</Bare> : <Shown />}
+      {user === null || user.mustLogIn ? (
+        <AnonymousLayout>{user !== null && <Login />}</AnonymousLayout>
+      ) : (
+        <MainLayout />
+      )}
       <DialogHost />
     </>
   )
 }
 
 /** The layout before the user is known. */
-function Bare({ children }: { readonly children: ComponentChildren }) {
+function AnonymousLayout({ children }: { readonly children: ComponentChildren }) {
   return (
     <>
       <header class="bar">
@@ -41,14 +45,14 @@ function Bare({ children }: { readonly children: ComponentChildren }) {
       </header>
       <Notice cluster={null} />
       <main id="main">
-        {sessionError.value !== null && <Refusal error={sessionError.value} />}
+        {sessionError.value !== null && <ErrorMessage error={sessionError.value} />}
         {children}
       </main>
     </>
   )
 }
 
-function Shown() {
+function MainLayout() {
   const { data } = useCluster()
   const cluster = data.value
   const { path } = route.value
@@ -63,7 +67,7 @@ function Shown() {
       <main id="main" class={outage.value === null ? '' : 'stale'}>
         <Page path={path} />
       </main>
-      <Foot cluster={cluster} />
+      <Footer cluster={cluster} />
     </>
   )
 }
@@ -147,7 +151,7 @@ const THEMES: readonly (readonly [Theme, string])[] = [
   ['dark', 'dark'],
 ]
 
-function Foot({ cluster }: { readonly cluster: Cluster | null }) {
+function Footer({ cluster }: { readonly cluster: Cluster | null }) {
   const user = session.value?.user ?? null
   return (
     <footer>

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { ApiResponseError, callApi } from '../api/client.ts'
 import { session } from '../api/session.ts'
 import { PageHead, Verdict } from '../parts/basics.tsx'
-import { Refusal } from '../parts/section.tsx'
+import { ErrorMessage } from '../parts/section.tsx'
 
 export function Login() {
   const [error, setError] = useState<ApiError | null>(null)
@@ -16,7 +16,7 @@ export function Login() {
     try {
       const login = { user: String(fields.get('user')), password: String(fields.get('password')) }
       await callApi('logIn', {}, login)
-      begin()
+      reloadPage()
     } catch (cause) {
       if (cause instanceof ApiResponseError) setError(cause.error)
     } finally {
@@ -43,17 +43,17 @@ export function Login() {
           </button>
         </form>
       )}
-      <div role="status">{error !== null && <Refusal error={error} />}</div>
+      <div role="status">{error !== null && <ErrorMessage error={error} />}</div>
     </div>
   )
 }
 
 export async function logOut(): Promise<void> {
   await callApi('logOut', {})
-  begin()
+  reloadPage()
 }
 
 /** Reloads the page, so that no data of one user remains for the next. */
-function begin(): void {
+function reloadPage(): void {
   location.reload()
 }

@@ -5,7 +5,7 @@ import type { Zone } from '../format/times.ts'
 export type Theme = 'auto' | 'light' | 'dark'
 
 /** A signal that is saved in local storage. If storage is disabled, the value lasts until the page is reloaded. */
-function remembered<Value extends string>(name: string, choices: readonly [Value, ...Value[]]): Signal<Value> {
+function persistedSignal<Value extends string>(name: string, choices: readonly [Value, ...Value[]]): Signal<Value> {
   const key = `stratalog.${name}`
   let known: string | null = null
   try {
@@ -21,9 +21,9 @@ function remembered<Value extends string>(name: string, choices: readonly [Value
   return choice
 }
 
-export const theme: Signal<Theme> = remembered('theme', ['auto', 'light', 'dark'])
-export const zone: Signal<Zone> = remembered('zone', ['UTC', 'local'])
-export const letterKeys: Signal<'on' | 'off'> = remembered('letter-keys', ['on', 'off'])
+export const theme: Signal<Theme> = persistedSignal('theme', ['auto', 'light', 'dark'])
+export const zone: Signal<Zone> = persistedSignal('zone', ['UTC', 'local'])
+export const letterKeys: Signal<'on' | 'off'> = persistedSignal('letter-keys', ['on', 'off'])
 
 effect(() => {
   document.documentElement.dataset['theme'] = theme.value

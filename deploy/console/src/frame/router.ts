@@ -60,7 +60,7 @@ function onClick(event: MouseEvent): void {
   go(url.pathname + url.search)
 }
 
-export function followAddress(): void {
+export function startRouter(): void {
   document.addEventListener('click', onClick)
   addEventListener('popstate', () => {
     current.value = parseRoute(new URL(location.href), ROOT)

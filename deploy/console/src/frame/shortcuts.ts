@@ -7,7 +7,7 @@ import { letterKeys } from './preferences.ts'
 import { go, route, to } from './router.ts'
 
 /** Whether the last key was `g`, in which case the next key selects a page. */
-let isGoing = false
+let awaitsPageKey = false
 
 export function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {
@@ -26,8 +26,8 @@ export function listenToKeys(): void {
 
 function onKey(event: KeyboardEvent): void {
   const { key } = event
-  if (isGoing) {
-    isGoing = false
+  if (awaitsPageKey) {
+    awaitsPageKey = false
     const page = PAGES.find((each) => each.key === key)
     if (page !== undefined) go(to(page.path === '' ? [] : [page.path]))
     return
@@ -40,7 +40,7 @@ function onKey(event: KeyboardEvent): void {
 
 const ACTIONS: Readonly<Record<string, () => void>> = {
   g: () => {
-    isGoing = true
+    awaitsPageKey = true
   },
   '/': () => document.getElementById('filter')?.focus(),
   '?': openKeyList,

@@ -74,8 +74,8 @@ async function openGroups(topic: string): Promise<void> {
 /** Returns the URL of the committed offset in the partition where the group lags most. */
 async function groupAddress(topic: string, group: string): Promise<string> {
   const { partitions } = await callApi('describeGroup', { group })
-  const own = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)
-  const [first] = own.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
+  const committed = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)
+  const [first] = committed.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
   if (first === undefined) throw new Error(`${group} has committed no offset of this topic.`)
   return toRecord(topic, first.partition, first.committedOffset!)
 }

@@ -4,7 +4,7 @@ import { percent, UNKNOWN, wholeOr } from '../format/numbers.ts'
 import { toBroker } from '../frame/router.ts'
 import { Age, Amount, BytesPerSecond, Time } from '../parts/basics.tsx'
 import { Table } from '../parts/table.tsx'
-import { Share } from '../plots/small.tsx'
+import { FractionBar } from '../plots/small.tsx'
 
 const COLUMNS = [
   { name: 'Broker' },
@@ -21,7 +21,7 @@ const COLUMNS = [
 const NEARLY_FULL = 0.9
 
 /** The part of a broker's disk that is in use; null if it is unknown. */
-export function diskShare({ diskBytes, diskFreeBytes }: Broker): number | null {
+export function diskUsedFraction({ diskBytes, diskFreeBytes }: Broker): number | null {
   return diskBytes === null || diskFreeBytes === null || diskBytes === 0 ? null : 1 - diskFreeBytes / diskBytes
 }
 
@@ -37,11 +37,11 @@ export function BrokerTable({ brokers }: { readonly brokers: readonly Broker[] }
 
 function BrokerRow({ broker }: { readonly broker: Broker }) {
   const { brokerId, host, port, state, rack, unreachableSinceAtMs } = broker
-  const isAway = state === 'unreachable'
-  const share = isAway ? null : diskShare(broker)
+  const isUnreachable = state === 'unreachable'
+  const share = isUnreachable ? null : diskUsedFraction(broker)
   const isFull = share !== null && share >= NEARLY_FULL
   return (
-    <tr class={isAway ? 'warn' : ''}>
+    <tr class={isUnreachable ? 'warn' : ''}>
       <td>
         <a href={toBroker(brokerId)}>
           {brokerId}
@@ -55,23 +55,23 @@ function BrokerRow({ broker }: { readonly broker: Broker }) {
       </td>
       <td>
         {state}
-        {isAway && unreachableSinceAtMs !== null && (
+        {isUnreachable && unreachableSinceAtMs !== null && (
           <span class="dim p2">
             {' since '}
             <Time atMs={unreachableSinceAtMs} />
           </span>
         )}
       </td>
-      <td class="num">{isAway ? UNKNOWN : wholeOr(broker.leaderCount)}</td>
+      <td class="num">{isUnreachable ? UNKNOWN : wholeOr(broker.leaderCount)}</td>
       <td class="num p2">{wholeOr(broker.replicaCount)}</td>
       <td class={isFull ? 'num warn-text' : 'num'}>
         {share === null ? UNKNOWN : <Amount of={{ text: percent(share), unit: '%' }} />}
       </td>
-      <td class="p2">{share !== null && <Share of={share} isWarning={isFull} />}</td>
-      <td class="num p3">{isAway ? UNKNOWN : <BytesPerSecond value={broker.bytesInPerSecond} />}</td>
-      <td class="num p3">{isAway ? UNKNOWN : <BytesPerSecond value={broker.bytesOutPerSecond} />}</td>
+      <td class="p2">{share !== null && <FractionBar of={share} isWarning={isFull} />}</td>
+      <td class="num p3">{isUnreachable ? UNKNOWN : <BytesPerSecond value={broker.bytesInPerSecond} />}</td>
+      <td class="num p3">{isUnreachable ? UNKNOWN : <BytesPerSecond value={broker.bytesOutPerSecond} />}</td>
       <td class="p3">{rack || UNKNOWN}</td>
-      <td class="num p2">{isAway ? UNKNOWN : <Age atMs={broker.startedAtMs} />}</td>
+      <td class="num p2">{isUnreachable ? UNKNOWN : <Age atMs={broker.startedAtMs} />}</td>
     </tr>
   )
 }

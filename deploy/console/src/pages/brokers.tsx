@@ -67,14 +67,14 @@ function summary({ brokers, partitions }: Cluster): string {
 
 function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly problems: readonly Problem[] }) {
   const { brokerId, host, state, unreachableSinceAtMs, version, logBytes } = broker
-  const isAway = state === 'unreachable'
-  const own = problems.filter(({ place }) => place.brokerId === brokerId)
+  const isUnreachable = state === 'unreachable'
+  const brokerProblems = problems.filter(({ place }) => place.brokerId === brokerId)
   return (
     <section class="panel" aria-label={`Broker ${brokerId}`}>
       <SectionHead title={`Broker ${brokerId}`}>
         <a href={to(['brokers'])}>Close</a>
       </SectionHead>
-      {isAway ? (
+      {isUnreachable ? (
         <>
           <p>
             No contact
@@ -92,7 +92,9 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
       ) : (
         <>
           {/* The links are omitted, because they would lead to this page. */}
-          {own.length > 0 && <Problems problems={own.map((problem) => ({ ...problem, place: {} }))} />}
+          {brokerProblems.length > 0 && (
+            <Problems problems={brokerProblems.map((problem) => ({ ...problem, place: {} }))} />
+          )}
           <p>
             It runs {version ?? 'an unknown version'}, leads {counted(broker.leaderCount ?? 0, 'partition')} and stores{' '}
             {logBytes === null ? 'an unknown amount' : bytesText(logBytes)}.{' '}

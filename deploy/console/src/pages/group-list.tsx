@@ -25,11 +25,11 @@ const SHOWN_TOPICS = 3
 /** Minimum scale of the trend, so that a small lag is drawn small. */
 const SMALL_LAG = 50
 /** A group whose time lag reaches this value is shown with a warning. */
-const LATE_MS = 600_000
+const LAG_WARNING_MS = 600_000
 
 export function toneOfGroup({ stall, lagMs }: Group): Tone | null {
   if (stall !== null) return 'bad'
-  return (lagMs ?? 0) >= LATE_MS ? 'warn' : null
+  return (lagMs ?? 0) >= LAG_WARNING_MS ? 'warn' : null
 }
 
 export function byUrgency(a: Group, b: Group): number {

@@ -51,7 +51,7 @@ export function GroupPage({ group }: { readonly group: string }) {
       <Section source={source} rows={10}>
         {(data) => (
           <>
-            {data.queues.length > 0 ? <QueueLinks details={data} /> : <Conclusion details={data} />}
+            {data.queues.length > 0 ? <QueueLinks details={data} /> : <GroupStatus details={data} />}
             <LagPlot history={history.data.value} details={data} />
             {data.queues.length === 0 && <Assignment details={data} />}
           </>
@@ -77,7 +77,7 @@ function QueueLinks({ details: { group, queues, workerCount } }: { readonly deta
   )
 }
 
-function Conclusion({ details }: { readonly details: GroupDetails }) {
+function GroupStatus({ details }: { readonly details: GroupDetails }) {
   const { stalls, members, partitions, reasons, state } = details
   if (stalls.length > 0) {
     return (
@@ -184,13 +184,13 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
         className="owners"
       >
         {owners.map((owner) => {
-          const own = partitions.filter(({ ownerMemberId }) => ownerMemberId === (owner?.memberId ?? null))
-          if (own.length === 0 && owner === null) return null
+          const ownedPartitions = partitions.filter(({ ownerMemberId }) => ownerMemberId === (owner?.memberId ?? null))
+          if (ownedPartitions.length === 0 && owner === null) return null
           return (
             <OwnerRows
               key={owner?.memberId ?? ''}
               owner={owner}
-              partitions={own}
+              partitions={ownedPartitions}
               stalls={stalls}
               hasTopics={hasTopics}
             />

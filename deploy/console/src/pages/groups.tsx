@@ -7,7 +7,7 @@ import { whole } from '../format/numbers.ts'
 import { replaceQuery } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
-import { Refusals, Section } from '../parts/section.tsx'
+import { ErrorList, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
 import { inOrder } from '../parts/steady-order.ts'
 import { byUrgency, GroupList, toneOfGroup } from './group-list.tsx'
@@ -50,7 +50,7 @@ function FilteredGroups({ answer: { groups, errors } }: { readonly answer: Group
   }
   return (
     <>
-      <Refusals errors={errors} />
+      <ErrorList errors={errors} />
       <FilterInput label="Filter groups" placeholder="Filter by group or topic" />
       {found.length === 0 ? (
         <p class="empty">

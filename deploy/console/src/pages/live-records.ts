@@ -18,7 +18,7 @@ export interface LiveState {
 }
 
 const SHOWN_MAX = 500
-const NOTHING: LiveState = { records: [], waitingCount: 0, share: 1, error: null }
+const INITIAL_STATE: LiveState = { records: [], waitingCount: 0, share: 1, error: null }
 
 /** @param isHeld whether the user is reading the list. */
 export function useLive(
@@ -27,7 +27,7 @@ export function useLive(
   isOn: boolean,
   isHeld: () => boolean,
 ): LiveState & { readonly resume: () => void } {
-  const [state, setState] = useState(NOTHING)
+  const [state, setState] = useState(INITIAL_STATE)
   const waiting = useRef<{ records: ApiRecord[]; count: number }>({ records: [], count: 0 })
   const resume = (): void => {
     const { records } = waiting.current
@@ -35,7 +35,7 @@ export function useLive(
     setState((known) => ({ ...known, records: [...records, ...known.records].slice(0, SHOWN_MAX), waitingCount: 0 }))
   }
   useEffect(() => {
-    setState(NOTHING)
+    setState(INITIAL_STATE)
     waiting.current = { records: [], count: 0 }
     if (!isOn) return
     const source = new EventSource(addressOf('followRecords', { topic, filter }))

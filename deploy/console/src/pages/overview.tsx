@@ -12,7 +12,7 @@ import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
 import { latest } from '../plots/scale.ts'
 import { type PlotEvent, TimePlot } from '../plots/time-plot.tsx'
-import { BrokerTable, diskShare } from './broker-table.tsx'
+import { BrokerTable, diskUsedFraction } from './broker-table.tsx'
 import { Problems } from './problems.tsx'
 import { Welcome } from './welcome.tsx'
 
@@ -92,7 +92,7 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   const { partitions, brokers } = cluster
   const groups = useSource('groups', () => callApi('listGroups', {})).data.value?.groups ?? []
   const fullest = brokers
-    .map((broker) => ({ broker, share: diskShare(broker) }))
+    .map((broker) => ({ broker, share: diskUsedFraction(broker) }))
     .reduce<{ id: number; share: number; freeBytes: number } | null>(
       (most, { broker, share }) =>
         share !== null && share > (most?.share ?? -1)

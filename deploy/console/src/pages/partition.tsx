@@ -63,7 +63,7 @@ function Details({ topic, details: answer, facts }: PartitionProps & { readonly 
   const { leaders, segments, segmentCount } = details
   return (
     <>
-      <Conclusion details={details} />
+      <PartitionStatus details={details} />
       <SectionHead title="Replicas" />
       <ReplicaEnds details={details} />
       <ReplicaTable details={details} />
@@ -91,7 +91,7 @@ function Details({ topic, details: answer, facts }: PartitionProps & { readonly 
   )
 }
 
-function Conclusion({
+function PartitionStatus({
   details: { leaderId, leaders, replicas, targetReplicas },
 }: {
   readonly details: PartitionDetails

@@ -10,7 +10,7 @@ import { toBroker, toTopic } from '../frame/router.ts'
 import { Bytes, Mark, PerSecond } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
-import { Share } from '../plots/small.tsx'
+import { FractionBar } from '../plots/small.tsx'
 
 const COLUMNS = [
   { name: 'Partition', kind: 'num' },
@@ -32,7 +32,7 @@ export function Partitions({ topic, facts }: { readonly topic: string; readonly 
         const most = Math.max(1, ...partitions.map((each) => countOf(each) ?? 0))
         return (
           <>
-            <Condition partitions={partitions} />
+            <HealthNotice partitions={partitions} />
             <Table label={`Partitions of ${topic}`} columns={COLUMNS}>
               {partitions.map((each) => (
                 <PartitionRow key={each.partition} topic={topic} partition={each} most={most} />
@@ -58,19 +58,23 @@ function countOf({ logStartOffset, endOffset }: Partition): number | null {
 }
 
 /** Summarizes leaderless and under-replicated partitions, and names the unreachable brokers that cause them. */
-function Condition({ partitions }: { readonly partitions: readonly Partition[] }) {
+function HealthNotice({ partitions }: { readonly partitions: readonly Partition[] }) {
   const cluster = useCluster().data.value
-  const away = new Set(cluster?.brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId))
+  const unreachableIds = new Set(
+    cluster?.brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId),
+  )
   const leaderless = partitions.filter(({ problems }) => problems.includes('leaderless')).length
-  const weak = partitions.filter(({ problems }) => problems.includes('under-replicated'))
-  const causes = [...away].filter((id) => weak.some(({ replicas }) => replicas.some(({ brokerId }) => brokerId === id)))
-  if (leaderless === 0 && weak.length === 0) return null
+  const underReplicated = partitions.filter(({ problems }) => problems.includes('under-replicated'))
+  const causes = [...unreachableIds].filter((id) =>
+    underReplicated.some(({ replicas }) => replicas.some(({ brokerId }) => brokerId === id)),
+  )
+  if (leaderless === 0 && underReplicated.length === 0) return null
   return (
     <p class="note">
       <Mark tone={leaderless > 0 ? 'bad' : 'warn'} />
       {leaderless > 0
         ? `${leaderless} of ${counted(partitions.length, 'partition')} cannot be written or read`
-        : `${weak.length} of ${counted(partitions.length, 'partition')} ${weak.length === 1 ? 'has' : 'have'} fewer replicas in sync than there should be`}
+        : `${underReplicated.length} of ${counted(partitions.length, 'partition')} ${underReplicated.length === 1 ? 'has' : 'have'} fewer replicas in sync than there should be`}
       {causes.length > 0 && ', because '}
       {causes.map((id, index) => (
         <span key={id}>
@@ -128,7 +132,7 @@ function PartitionRow({
       <td class="num p2">{wholeOr(each.logStartOffset)}</td>
       <td class="num">{wholeOr(each.endOffset)}</td>
       <td class="num p2">{wholeOr(count)}</td>
-      <td class="p3">{count !== null && <Share of={count / most} />}</td>
+      <td class="p3">{count !== null && <FractionBar of={count / most} />}</td>
       <td class="num p3">
         <Bytes value={each.logBytes} />
       </td>

@@ -9,9 +9,9 @@ import { visibleText } from '../format/visible-text.ts'
 import { zone } from '../frame/preferences.ts'
 import { to, toGroup, toRecord, toTopic } from '../frame/router.ts'
 import { Age, CopyButton, Mark, Pairs, Verdict } from '../parts/basics.tsx'
-import { Refusals, Section } from '../parts/section.tsx'
+import { ErrorList, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
-import { type OddField, oddFields } from '../records/columns.ts'
+import { type TypeMismatch, typeMismatches } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
 import { keyTerm, type RecordPosition } from '../records/record-position.ts'
 import { findOldest } from './begin-menu.tsx'
@@ -77,7 +77,7 @@ function OldestLink({ topic, partition }: { readonly topic: string; readonly par
 function Details({ topic, details }: { readonly topic: string; readonly details: RecordDetails }) {
   const { record, batch, groups, problems } = details
   const { partition, offset, timestamp, headers = [] } = record
-  const odd = useOddFields(topic, record)
+  const odd = useTypeMismatches(topic, record)
   const readers =
     useSource(`topic groups ${topic}`, () => callApi('listTopicGroups', { topic })).data.value?.groups ?? []
   const stuck = readers.filter(({ stall }) => isAt(stall, topic, record))
@@ -89,7 +89,7 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
           <a href={toGroup(group)}>{group}</a> has been processing this record for <Age atMs={stall!.sinceAtMs} />.
         </Verdict>
       ))}
-      <OddFields odd={odd} />
+      <TypeMismatchNotice odd={odd} />
       <RecordValue
         record={record}
         oddPaths={odd.map(({ path }) => path)}
@@ -110,7 +110,7 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
           stuck.some((each) => each.group === group) ? 'processing' : readingState(hasRead, offset - committedOffset),
         ])}
       />
-      <Refusals errors={problems} />
+      <ErrorList errors={problems} />
       <Pairs
         title="Details"
         pairs={[
@@ -154,7 +154,7 @@ function readingState(hasRead: boolean, offsetsBefore: number): string {
     : `not read yet, ${counted(offsetsBefore, 'record')} before it`
 }
 
-function OddFields({ odd }: { readonly odd: readonly OddField[] }) {
+function TypeMismatchNotice({ odd }: { readonly odd: readonly TypeMismatch[] }) {
   if (odd.length === 0) return null
   return (
     <p class="verdict warn">
@@ -170,7 +170,7 @@ function OddFields({ odd }: { readonly odd: readonly OddField[] }) {
   )
 }
 
-function useOddFields(topic: string, record: ApiRecord): readonly OddField[] {
+function useTypeMismatches(topic: string, record: ApiRecord): readonly TypeMismatch[] {
   const [isWanted] = useState(() => recordFields(record) !== null)
   const { partition, offset } = record
   const neighbours = useSource(
@@ -186,6 +186,6 @@ function useOddFields(topic: string, record: ApiRecord): readonly OddField[] {
   return useMemo(() => {
     const fields = recordFields(record)
     const others = (neighbours ?? []).flatMap((each) => recordFields(each) ?? [])
-    return fields === null ? [] : oddFields(fields, others)
+    return fields === null ? [] : typeMismatches(fields, others)
   }, [record, neighbours])
 }

@@ -29,9 +29,9 @@ export interface SearchRequest {
   readonly beforeMs: number | null
 }
 
-const PAGE = 100
+const PAGE_SIZE = 100
 const DEBOUNCE_MS = 300
-const NOTHING: SearchState = {
+const INITIAL_STATE: SearchState = {
   records: [],
   searchedCount: 0,
   searchedBackToMs: null,
@@ -42,7 +42,7 @@ const NOTHING: SearchState = {
 }
 
 export function useSearch({ topic, filter, beforeMs }: SearchRequest): Search {
-  const [state, setState] = useState(NOTHING)
+  const [state, setState] = useState(INITIAL_STATE)
   const run = useRef<SearchRun | null>(null)
   useEffect(() => {
     const next = new SearchRun({ topic, filter, beforeMs }, setState)
@@ -59,11 +59,11 @@ export function useSearch({ topic, filter, beforeMs }: SearchRequest): Search {
 class SearchRun {
   readonly #request: SearchRequest
   readonly #show: (state: SearchState) => void
-  #state: SearchState = { ...NOTHING, isRunning: false }
+  #state: SearchState = { ...INITIAL_STATE, isRunning: false }
   #cursor: string | null = null
   #wanted = 0
   #pending: AbortController | null = null
-  #isOver = false
+  #isDisposed = false
 
   constructor(request: SearchRequest, show: (state: SearchState) => void) {
     this.#request = request
@@ -71,7 +71,7 @@ class SearchRun {
   }
 
   more(): void {
-    this.#wanted = this.#state.records.length + PAGE
+    this.#wanted = this.#state.records.length + PAGE_SIZE
     if (this.#pending === null && !this.#state.isComplete) void this.#search()
   }
 
@@ -80,7 +80,7 @@ class SearchRun {
   }
 
   end(): void {
-    this.#isOver = true
+    this.#isDisposed = true
     this.stop()
   }
 
@@ -125,6 +125,6 @@ class SearchRun {
 
   #set(change: Partial<SearchState>): void {
     this.#state = { ...this.#state, ...change }
-    if (!this.#isOver) this.#show(this.#state)
+    if (!this.#isDisposed) this.#show(this.#state)
   }
 }

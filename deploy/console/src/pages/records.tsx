@@ -11,7 +11,7 @@ import { zone } from '../frame/preferences.ts'
 import { route as address, replaceQuery, toTopic } from '../frame/router.ts'
 import { Choice } from '../parts/basics.tsx'
 import { filterText } from '../parts/filter-input.tsx'
-import { Refusals, Section } from '../parts/section.tsx'
+import { ErrorList, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
 import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
 import { BeginMenu } from './begin-menu.tsx'
@@ -35,8 +35,8 @@ const VIEWS: readonly (readonly [View, string])[] = [
   ['text', 'Text'],
 ]
 /** The numbers of records after and before the open record that are listed with it. */
-const AFTER = 8
-const BEFORE = 50
+const RECORDS_AFTER = 8
+const RECORDS_BEFORE = 50
 
 export function Records({ topic, place, partitionCount }: RecordsProps) {
   const [isLive, setIsLive] = useState(false)
@@ -133,7 +133,7 @@ function FoundList({ topic, isText, open }: ListProps) {
       <ListHead isText={isText}>
         {filter === '' ? <NewestText beforeMs={beforeMs} topic={topic} /> : <SearchText search={search} />}
       </ListHead>
-      <Refusals errors={error === null ? problems : [error, ...problems]} />
+      <ErrorList errors={error === null ? problems : [error, ...problems]} />
       {(records.length > 0 || isRunning) && (
         <RecordTable topic={topic} records={records} isText={isText} open={open} isLive={false} />
       )}
@@ -200,8 +200,8 @@ function NeighbourList({ topic, isText, open }: ListProps) {
   const source = useSource(
     `around ${topic} ${partition}@${offset}`,
     async () => {
-      const from = String(Math.max(0, offset - BEFORE))
-      const limit = AFTER + 1 + Math.min(offset, BEFORE)
+      const from = String(Math.max(0, offset - RECORDS_BEFORE))
+      const limit = RECORDS_AFTER + 1 + Math.min(offset, RECORDS_BEFORE)
       return (await readAround({ topic, partition, from, limit })).toReversed()
     },
     0,
@@ -266,7 +266,7 @@ function LiveList({ topic, isText, open }: ListProps) {
           </>
         )}
       </ListHead>
-      {error !== null && <Refusals errors={[error]} />}
+      {error !== null && <ErrorList errors={[error]} />}
       <RecordTable topic={topic} records={records} isText={isText} open={open} isLive />
     </>
   )

@@ -7,7 +7,7 @@ import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { Lazy } from '../frame/lazy.tsx'
 import { to, toQueue, toTopic } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
-import { Refusal, Refusals, Section } from '../parts/section.tsx'
+import { ErrorList, ErrorMessage, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 import { GroupList } from './group-list.tsx'
@@ -38,10 +38,10 @@ export function TopicPage({
   return (
     <>
       <PageHead title={name} above={<a href={to(['topics'])}>Topics</a>}>
-        {topic !== null && <Facts topic={topic} />}
+        {topic !== null && <TopicSummary topic={topic} />}
       </PageHead>
       {error !== null && topic === null ? (
-        <Refusal error={error} />
+        <ErrorMessage error={error} />
       ) : (
         <>
           <nav class="tabs" aria-label="Topic">
@@ -62,10 +62,10 @@ export function TopicPage({
   )
 }
 
-function Facts({ topic }: { readonly topic: Topic }) {
+function TopicSummary({ topic }: { readonly topic: Topic }) {
   const { partitionCount, replicationFactor, recordsInPerSecond, logBytes, retentionMs, cleanupPolicy } = topic
   const isCompacted = cleanupPolicy.includes('compact')
-  const isDeleted = cleanupPolicy.includes('delete')
+  const hasDeletePolicy = cleanupPolicy.includes('delete')
   return (
     <p class="sum facts">
       <span>
@@ -74,7 +74,9 @@ function Facts({ topic }: { readonly topic: Topic }) {
       {recordsInPerSecond !== null && <span>{perSecond(recordsInPerSecond).text} records/s</span>}
       {logBytes !== null && <span>{bytesText(logBytes)}</span>}
       {isCompacted && <span>compacted</span>}
-      {isDeleted && <span>{retentionMs === null ? 'kept forever' : `${durationText(retentionMs)} retention`}</span>}
+      {hasDeletePolicy && (
+        <span>{retentionMs === null ? 'kept forever' : `${durationText(retentionMs)} retention`}</span>
+      )}
       {topic.isQueue && <QueueLink name={topic.name} />}
     </p>
   )
@@ -125,7 +127,7 @@ function TopicGroups({ topic }: { readonly topic: string }) {
     <Section source={source} rows={5}>
       {({ groups, errors }) => (
         <>
-          <Refusals errors={errors} />
+          <ErrorList errors={errors} />
           {groups.length === 0 ? (
             <div class="empty">
               <p>No consumer group has read this topic yet. Start one with:</p>

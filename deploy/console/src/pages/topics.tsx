@@ -29,11 +29,11 @@ const COLUMNS = [
 /** The broker's limit per response. */
 const LOADED_MAX = 20_000
 /** Polls less often with thousands of topics, because the response is large. */
-const everyMs = ({ total }: TopicList): number => (total > 1000 ? 60_000 : 10_000)
-const LATE_MS = 60_000
+const pollIntervalMs = ({ total }: TopicList): number => (total > 1000 ? 60_000 : 10_000)
+const LAG_WARNING_MS = 60_000
 
 export function Topics() {
-  const source = useSource('topics', () => callApi('listTopics', { limit: LOADED_MAX }), everyMs)
+  const source = useSource('topics', () => callApi('listTopics', { limit: LOADED_MAX }), pollIntervalMs)
   const list = source.data.value
   return (
     <>
@@ -122,7 +122,7 @@ function cellsOf(topic: Topic, trends: Trends) {
     <Trend values={trends.of(name)} label="Records written, the last hour" />,
     <Bytes value={logBytes} />,
     retentionText(topic),
-    <Readers topic={topic} />,
+    <ConsumerGroupsCell topic={topic} />,
   ]
 }
 
@@ -133,9 +133,9 @@ function retentionText({ cleanupPolicy, retentionMs }: Topic) {
 }
 
 /** Shows the group that lags most, if any lags; otherwise the number of groups. */
-function Readers({ topic: { groups } }: { readonly topic: Topic }) {
+function ConsumerGroupsCell({ topic: { groups } }: { readonly topic: Topic }) {
   const late = groups
-    .filter(({ isStuck, lagMs }) => isStuck || (lagMs ?? 0) >= LATE_MS)
+    .filter(({ isStuck, lagMs }) => isStuck || (lagMs ?? 0) >= LAG_WARNING_MS)
     .sort((a, b) => Number(b.isStuck) - Number(a.isStuck) || (b.lagMs ?? 0) - (a.lagMs ?? 0))
   const [worst] = late
   if (worst !== undefined) {

@@ -26,13 +26,13 @@ export function Section<Data>({
   const error = source.error.value
   return (
     <>
-      {error !== null && <Refusal error={error} />}
+      {error !== null && <ErrorMessage error={error} />}
       {data === null ? error === null && <Placeholder rows={rows} /> : children(data)}
     </>
   )
 }
 
-export function Refusal({ error }: { readonly error: ApiError }) {
+export function ErrorMessage({ error }: { readonly error: ApiError }) {
   return (
     <Verdict tone="bad" label="Error">
       {sentence(error.message)} <span class="dim">{sentence(error.hint)}</span>
@@ -41,17 +41,17 @@ export function Refusal({ error }: { readonly error: ApiError }) {
 }
 
 /** Explains why a list is incomplete. Only the first error is shown, because they usually share a cause. */
-export function Refusals({ errors }: { readonly errors: readonly ApiError[] }) {
+export function ErrorList({ errors }: { readonly errors: readonly ApiError[] }) {
   const [first, ...others] = errors
   if (first === undefined) return null
   return (
     <>
-      <Refusal error={first} />
+      <ErrorMessage error={first} />
       {others.length > 0 && (
         <details>
           <summary>{counted(others.length, 'more error')}</summary>
           {others.map((error) => (
-            <Refusal key={error.message} error={error} />
+            <ErrorMessage key={error.message} error={error} />
           ))}
         </details>
       )}

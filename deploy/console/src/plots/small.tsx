@@ -4,7 +4,7 @@ import { largest, latest, linePath } from './scale.ts'
 
 const TREND_WIDTH = 88
 const TREND_HEIGHT = 18
-const SHARE_WIDTH = 64
+const BAR_WIDTH = 64
 
 export function Trend({
   values,
@@ -37,11 +37,11 @@ function trendPath(values: readonly (number | null)[], floor: number): string {
 }
 
 /** A bar that shows a fraction. It is hidden from screen readers, because the number is shown next to it. */
-export function Share({ of, isWarning = false }: { readonly of: number; readonly isWarning?: boolean }) {
+export function FractionBar({ of, isWarning = false }: { readonly of: number; readonly isWarning?: boolean }) {
   return (
-    <svg class={isWarning ? 'share warn' : 'share'} width={SHARE_WIDTH} height={6} aria-hidden="true">
-      <rect class="rest" width={SHARE_WIDTH} height={6} />
-      <rect class="part" width={Math.max(1, SHARE_WIDTH * Math.min(1, of))} height={6} />
+    <svg class={isWarning ? 'share warn' : 'share'} width={BAR_WIDTH} height={6} aria-hidden="true">
+      <rect class="rest" width={BAR_WIDTH} height={6} />
+      <rect class="part" width={Math.max(1, BAR_WIDTH * Math.min(1, of))} height={6} />
     </svg>
   )
 }

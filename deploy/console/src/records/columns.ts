@@ -11,7 +11,7 @@ export interface Column {
 }
 
 /** A field whose type differs from that of all neighbouring records. */
-export interface OddField {
+export interface TypeMismatch {
   readonly path: string
   /** The field's type in this record. */
   readonly here: string
@@ -25,12 +25,12 @@ const COLUMNS_MAX = 7
 const SAMPLE_SIZE = 100
 /** A field counts as an id if its longest value exceeds this length and its values are nearly unique. Ids come last. */
 const ID_LENGTH = 8
-const ID_SHARE = 0.9
+const ID_DISTINCT_FRACTION = 0.9
 /**
  * The threshold of two tests. Columns are shown only if this fraction of the records are JSON objects. A field becomes
  * a column only if this fraction of those objects have it.
  */
-const COMMON_SHARE = 0.5
+const COMMON_FRACTION = 0.5
 
 const KIND_NAMES: Readonly<Record<JsonKind, string>> = {
   string: 'a string',
@@ -47,12 +47,12 @@ const KIND_NAMES: Readonly<Record<JsonKind, string>> = {
 export function columnsOf(records: readonly (Fields | null)[]): Column[] {
   const all = records.slice(0, SAMPLE_SIZE)
   const objects = all.filter((fields) => fields !== null)
-  if (objects.length === 0 || objects.length < all.length * COMMON_SHARE) return []
+  if (objects.length === 0 || objects.length < all.length * COMMON_FRACTION) return []
   const paths = new Set(objects.flatMap((fields) => [...fields.keys()]))
   return [...paths]
     .map((path) => describe(path, objects))
-    .filter(({ count, differentCount }) => {
-      return count >= objects.length * COMMON_SHARE && (differentCount > 1 || objects.length === 1)
+    .filter(({ count, differentCount: distinctCount }) => {
+      return count >= objects.length * COMMON_FRACTION && (distinctCount > 1 || objects.length === 1)
     })
     .sort((a, b) => Number(a.isId) - Number(b.isId))
     .slice(0, COLUMNS_MAX)
@@ -61,10 +61,16 @@ export function columnsOf(records: readonly (Fields | null)[]): Column[] {
 
 function describe(path: string, objects: readonly Fields[]) {
   const values = objects.flatMap((fields) => fields.get(path) ?? [])
-  const differentCount = new Set(values.map(({ text }) => text)).size
+  const distinctCount = new Set(values.map(({ text }) => text)).size
   const length = Math.max(...values.map(({ text }) => text.length))
-  const isId = objects.length > 1 && differentCount > values.length * ID_SHARE && length > ID_LENGTH
-  return { path, kind: mostCommon(values.map(({ kind }) => kind)), count: values.length, differentCount, isId }
+  const isId = objects.length > 1 && distinctCount > values.length * ID_DISTINCT_FRACTION && length > ID_LENGTH
+  return {
+    path,
+    kind: mostCommon(values.map(({ kind }) => kind)),
+    count: values.length,
+    differentCount: distinctCount,
+    isId,
+  }
 }
 
 function mostCommon(kinds: readonly JsonKind[]): JsonKind {
@@ -74,7 +80,7 @@ function mostCommon(kinds: readonly JsonKind[]): JsonKind {
 }
 
 /** Returns the fields that have one type in all neighbouring records and a different type in this one. */
-export function oddFields(record: Fields, neighbours: readonly Fields[]): OddField[] {
+export function typeMismatches(record: Fields, neighbours: readonly Fields[]): TypeMismatch[] {
   if (neighbours.length === 0) return []
   return [...record].flatMap(([path, { kind }]) => {
     const others = new Set(neighbours.map((fields) => fields.get(path)?.kind ?? null))

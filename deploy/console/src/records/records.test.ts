@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytesOfBase64, hexRows } from './bytes.ts'
-import { columnsOf, oddFields } from './columns.ts'
+import { columnsOf, typeMismatches } from './columns.ts'
 import { fieldsOf, isObjectText, linesOf } from './json-text.ts'
 import { keyTerm, parseRecordPosition, parseTopicPosition, partitionOf, withPartition } from './record-position.ts'
 
@@ -65,7 +65,7 @@ test('fields that vary become columns, ids last', () => {
 
 test('a field whose type differs from that of all neighbours is flagged', () => {
   const neighbours = ['{"amount":1,"note":null}', '{"amount":2,"note":"x"}'].map(fieldsOf)
-  assert.deepEqual(oddFields(fieldsOf('{"amount":"41,90","note":1,"more":1}'), neighbours), [
+  assert.deepEqual(typeMismatches(fieldsOf('{"amount":"41,90","note":1,"more":1}'), neighbours), [
     { path: 'amount', here: 'a string', there: 'a number' },
   ])
 })

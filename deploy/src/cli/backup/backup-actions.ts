@@ -82,9 +82,9 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
 
 function progressText(progress: BackupProgress, elapsedMs: number): string {
   const { offsetCount, doneOffsetCount, recordCount, bytes, partitionCount, donePartitionCount } = progress
-  const share = offsetCount === 0 ? 100 : Math.floor((100 * doneOffsetCount) / offsetCount)
+  const percent = offsetCount === 0 ? 100 : Math.floor((100 * doneOffsetCount) / offsetCount)
   const partitions = `${formatCount(donePartitionCount)} of ${counted(partitionCount, 'partition')}`
-  return `${share} %, ${partitions}, ${formatBytes(bytes)}, ${formatRate(recordCount, bytes, elapsedMs)}`
+  return `${percent} %, ${partitions}, ${formatBytes(bytes)}, ${formatRate(recordCount, bytes, elapsedMs)}`
 }
 
 function printReport(report: BackupReport, path: string, elapsedMs: number, output: OutputFormat): void {

@@ -24,7 +24,7 @@ import { corruptBackupError, decodeManifest, encodeManifest } from './manifest-j
 import type { StateStore } from './state-store.ts'
 
 /** Names of the files that a run writes, at the top level and below `topics`. Cleanup removes only such files. */
-const TOP_FILE = /^(users-[0-9a-f]{16}\.json(\.tmp)?|state-[0-9a-f]{16}\.tmp|backup\.json\.tmp)$/
+const TOP_LEVEL_FILE = /^(users-[0-9a-f]{16}\.json(\.tmp)?|state-[0-9a-f]{16}\.tmp|backup\.json\.tmp)$/
 const TOPIC_FILE = /^(\d{20}\.log(\.tmp)?|delayed-jobs-[0-9a-f]{16}\.jsonl)$/
 /** Entries that do not prevent a first run. `lost+found` exists in the root of every ext4 file system. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['_lock', 'lost+found'])
@@ -52,7 +52,7 @@ export class BackupDirectory implements StateStore, Disposable {
       return files.list(path).map(({ name }) => name)
     })
     const hasManifest = names.includes(MANIFEST_FILE)
-    const foreign = names.filter((name) => !TOP_FILE.test(name) && !IGNORED_ENTRIES.has(name))
+    const foreign = names.filter((name) => !TOP_LEVEL_FILE.test(name) && !IGNORED_ENTRIES.has(name))
     if (!hasManifest && foreign.length > 0) {
       const message = `${path} is not a backup and is not empty: it contains ${foreign.slice(0, 3).join(', ')}`
       throw new CommandError(
@@ -153,7 +153,7 @@ export class BackupDirectory implements StateStore, Disposable {
     const referenced = new Set(stored.flatMap((file) => file?.path ?? []))
     withOutputErrors(this.path, () => {
       for (const { name } of this.files.list(this.path)) {
-        if (TOP_FILE.test(name) && !referenced.has(name)) this.files.remove(this.pathOf(name))
+        if (TOP_LEVEL_FILE.test(name) && !referenced.has(name)) this.files.remove(this.pathOf(name))
       }
       if (this.files.exists(this.pathOf(TOPICS_DIRECTORY))) this.#removeUnreferencedIn(TOPICS_DIRECTORY, referenced)
     })

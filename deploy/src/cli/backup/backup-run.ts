@@ -87,11 +87,16 @@ export interface BackupRun {
 }
 
 /** Errors after which the next request would fail too. */
-const FATAL: ReadonlySet<string> = new Set(['OUTPUT_FAILED', 'CANCELLED', 'CLIENT_CLOSED', 'BROKER_NOT_AVAILABLE'])
+const FATAL_ERROR_CODES: ReadonlySet<string> = new Set([
+  'OUTPUT_FAILED',
+  'CANCELLED',
+  'CLIENT_CLOSED',
+  'BROKER_NOT_AVAILABLE',
+])
 
 /** Returns the error if it affects only one topic or group, so that the run can continue. Throws any other error. */
-export function itemError(error: unknown): StratalogError {
-  if (!isStratalogError(error) || FATAL.has(error.code)) throw error
+export function nonFatalError(error: unknown): StratalogError {
+  if (!isStratalogError(error) || FATAL_ERROR_CODES.has(error.code)) throw error
   return error
 }
 

@@ -66,7 +66,7 @@ async function checkTopic(
   const { client, options } = run
   const { signal } = options
   const { name, partitions } = planned
-  const isSaved = topic.topicId.toString('hex') === planned.saved.topicId
+  const isOriginalTopic = topic.topicId.toString('hex') === planned.saved.topicId
   if (topic.partitions.length !== partitions.length) {
     const text = `topic ${name} exists with ${topic.partitions.length} partitions; the backup has ${partitions.length}`
     throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, hint: RENAME_HINT })
@@ -77,7 +77,7 @@ async function checkTopic(
   // In a compacted topic, an earlier restore may have written keys that were deleted since. If this backup has neither
   // their values nor their tombstones, continuing would leave those keys in the topic.
   const mayHaveDeletedKeys =
-    !isSaved && (effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false)
+    !isOriginalTopic && (effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false)
   const ends: number[] = []
   for (const { partition, logStartOffset, highWatermark, error } of await client.admin.listOffsets(queries, {
     signal,

@@ -9,7 +9,7 @@ import {
   newGroup,
 } from './manifest.ts'
 
-interface InTopic {
+interface PartitionRef {
   readonly topicId: string
   readonly partition: number
 }
@@ -19,7 +19,7 @@ interface InTopic {
  *
  * @param isComplete whether the run covered all topics. If not, the other topics keep their saved state.
  */
-export function withPass(manifest: BackupManifest, pass: BackupPass, isComplete: boolean): BackupManifest {
+export function mergePass(manifest: BackupManifest, pass: BackupPass, isComplete: boolean): BackupManifest {
   const topics = manifest.topics.map((topic) => {
     const delayedJobs = pass.delayedJobs.get(topic.topicId)
     return delayedJobs === undefined ? topic : { ...topic, delayedJobs }
@@ -33,7 +33,7 @@ export function withPass(manifest: BackupManifest, pass: BackupPass, isComplete:
   return {
     ...manifest,
     topics,
-    groups: withinTopics(mergeGroups(manifest.groups, pass, isComplete), topics),
+    groups: clampToSavedEnds(mergeGroups(manifest.groups, pass, isComplete), topics),
     access: pass.access ?? manifest.access,
     settings: pass.settings ?? manifest.settings,
     omissions: [...omissions.values()],
@@ -44,8 +44,8 @@ export function withPass(manifest: BackupManifest, pass: BackupPass, isComplete:
 function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete: boolean): readonly BackupGroup[] {
   const found = pass.groups
   if (found === null) return saved
-  const isFresh = ({ topicId }: Pick<InTopic, 'topicId'>): boolean => pass.topicIds.has(topicId)
-  const merged = <Each extends Pick<InTopic, 'topicId'>>(fresh: readonly Each[], old: readonly Each[]): Each[] => [
+  const isFresh = ({ topicId }: Pick<PartitionRef, 'topicId'>): boolean => pass.topicIds.has(topicId)
+  const merged = <Each extends Pick<PartitionRef, 'topicId'>>(fresh: readonly Each[], old: readonly Each[]): Each[] => [
     ...fresh.filter(isFresh),
     ...old.filter((each) => !isFresh(each)),
   ]
@@ -67,9 +67,9 @@ function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete
  * Caps each group's offsets at the saved end of the partition, because a restored partition continues from there.
  * Drops groups that have no state left.
  */
-function withinTopics(groups: readonly BackupGroup[], topics: readonly BackupTopic[]): BackupGroup[] {
+function clampToSavedEnds(groups: readonly BackupGroup[], topics: readonly BackupTopic[]): BackupGroup[] {
   const partitionsById = new Map(topics.map(({ topicId, partitions }) => [topicId, partitions]))
-  const limited = <Each extends InTopic>(all: readonly Each[], limit: (each: Each, end: number) => Each): Each[] =>
+  const limited = <Each extends PartitionRef>(all: readonly Each[], limit: (each: Each, end: number) => Each): Each[] =>
     all.flatMap((each) => {
       const end = partitionsById.get(each.topicId)?.[each.partition]?.endOffset
       return end === undefined ? [] : [limit(each, end)]
@@ -99,7 +99,7 @@ export function pruned(manifest: BackupManifest): BackupManifest {
     .map((topic) => ({ ...topic, partitions: topic.partitions.map(prunedPartition) }))
   const ids = new Set(topics.map(({ topicId }) => topicId))
   const omissions = manifest.omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
-  return { ...manifest, topics, groups: withinTopics(manifest.groups, topics), omissions }
+  return { ...manifest, topics, groups: clampToSavedEnds(manifest.groups, topics), omissions }
 }
 
 function prunedPartition(partition: BackupPartition): BackupPartition {

@@ -79,13 +79,13 @@ async function copyAgain(context: CopyContext, topic: BackupTopic, partition: Ba
     directory: `${partitionDirectory(topic, partition.partition)}/compacted-${randomBytes(4).toString('hex')}`,
     tombstonesSafeUntilMs: tombstonesSafeUntilMs(topic),
   }
-  const quiet: CopyContext = {
+  const recopyContext: CopyContext = {
     ...context,
     onRead: () => undefined,
     // The first copy already has the records that the cluster deletes in the meantime.
     onMissed: (missed) => (missed.cause === 'corrupt' ? context.onMissed(missed) : undefined),
   }
-  await new PartitionCopy(quiet, topic, copy, options).run(endOffset)
+  await new PartitionCopy(recopyContext, topic, copy, options).run(endOffset)
   partition.compacted = { endOffset, files: copy.files }
   partition.logStartOffset = Math.max(partition.logStartOffset, copy.logStartOffset)
   partition.hasStaleKeys = copy.hasStaleKeys

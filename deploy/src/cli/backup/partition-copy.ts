@@ -94,7 +94,7 @@ export class PartitionCopy {
   async run(end: number): Promise<void> {
     const { logStartOffset } = this.#partition
     try {
-      if (end < this.#position) throw this.#rewritten(end)
+      if (end < this.#position) throw this.#logMismatchError(end)
       if (logStartOffset > this.#position) this.#skipTo(logStartOffset, 'deleted')
       while (this.#position < end) await this.#readTo(end)
       this.#complete()
@@ -113,7 +113,7 @@ export class PartitionCopy {
     const split = splitOf({ topic, topicId, partition: this.#partition.partition }, fromOffset, end)
     const options = { fromOffset, skipCorrupt, prefetchBytes: PREFETCH_BYTES, signal }
     try {
-      for await (const chunk of source.read(split, options)) await this.#take(chunk, end)
+      for await (const chunk of source.read(split, options)) await this.#saveChunk(chunk, end)
     } catch (error) {
       const logStartOffset = deletedBefore(error)
       if (logStartOffset === null) throw error
@@ -128,7 +128,7 @@ export class PartitionCopy {
     return last !== null && last.baseOffset >= this.#partition.logStartOffset ? last.baseOffset : this.#position
   }
 
-  async #take(chunk: SourceChunk, end: number): Promise<void> {
+  async #saveChunk(chunk: SourceChunk, end: number): Promise<void> {
     const { limiter, signal, onRead } = this.#context
     const before = this.#position
     if (chunk.corrupt !== null) {
@@ -168,7 +168,7 @@ export class PartitionCopy {
     const coversLast = baseOffset <= last.baseOffset && lastOffset >= last.baseOffset
     const isSameEpoch = coversLast ? leaderEpoch === last.leaderEpoch : leaderEpoch >= last.leaderEpoch
     const crossesBoundary = baseOffset < last.baseOffset || (baseOffset < this.#position && isUnseen)
-    if (!isSameEpoch || (recordCount > 0 && crossesBoundary)) throw this.#rewritten(last.baseOffset)
+    if (!isSameEpoch || (recordCount > 0 && crossesBoundary)) throw this.#logMismatchError(last.baseOffset)
     return isUnseen
   }
 
@@ -253,7 +253,7 @@ export class PartitionCopy {
     this.#partition.lastBatch = null
   }
 
-  #rewritten(offset: number): StratalogError {
+  #logMismatchError(offset: number): StratalogError {
     const { partition } = this.#partition
     const topic = this.#topic.name
     const text = `the log of ${topic}-${partition} is not the one that was saved: it differs at offset ${offset}`

@@ -29,7 +29,7 @@ import { withinQuota } from './within-quota.ts'
 
 const PIECE_BYTES = 1024 * 1024
 /** Maximum duration of consecutive failures. */
-const RETRY_MS = 120_000
+const RETRY_TIMEOUT_MS = 120_000
 /** Errors that are retried here in addition to the generally retriable ones. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'DISK_FULL'])
 
@@ -97,7 +97,7 @@ export class PartitionRestore {
     let failingSinceMs = 0
     while (this.position < endOffset) {
       try {
-        this.position = await this.#send(from(piece, this.position), endOffset)
+        this.position = await this.#send(batchesFrom(piece, this.position), endOffset)
         failureCount = 0
       } catch (error) {
         if (!isStratalogError(error)) throw error
@@ -108,7 +108,7 @@ export class PartitionRestore {
         }
         if (!error.retriable && !TRANSIENT_ERRORS.has(error.code)) throw error
         if (failureCount++ === 0) failingSinceMs = performance.now()
-        if (performance.now() - failingSinceMs > RETRY_MS) throw error
+        if (performance.now() - failingSinceMs > RETRY_TIMEOUT_MS) throw error
         await delay(leaderBackoffDelayMs(failureCount, Math.random), signal)
         await this.#context.client.metadata.refresh([this.#target.topic], { signal }).catch(() => {})
       }
@@ -239,7 +239,7 @@ interface StoredBatch {
 }
 
 /** The batches that begin at the offset or later. */
-function from({ bytes, batches }: BatchPiece, offset: number): Buffer {
+function batchesFrom({ bytes, batches }: BatchPiece, offset: number): Buffer {
   const first = batches.find(({ header }) => header.baseOffset >= offset)
   return first === undefined ? Buffer.alloc(0) : bytes.subarray(first.position)
 }
@@ -260,6 +260,6 @@ function isSameBatch(saved: Buffer, found: Buffer): boolean {
   const isSame = (start: number, end?: number): boolean =>
     stored.subarray(start, end).equals(found.subarray(start, end))
   if (!isSame(0, BASE_OFFSET_BYTES) || !isSame(LAST_OFFSET_DELTA_POSITION, MAX_TIMESTAMP_POSITION)) return false
-  const isCut = recordCountOf(found, 0) < recordCountOf(stored, 0)
-  return isCut || (isSame(ATTRIBUTES_POSITION, PRODUCER_ID_POSITION) && isSame(RECORD_COUNT_POSITION))
+  const isTrimmed = recordCountOf(found, 0) < recordCountOf(stored, 0)
+  return isTrimmed || (isSame(ATTRIBUTES_POSITION, PRODUCER_ID_POSITION) && isSame(RECORD_COUNT_POSITION))
 }

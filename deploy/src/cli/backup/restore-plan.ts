@@ -72,10 +72,10 @@ export function planRestore(manifest: BackupManifest, choice: RestoreChoice): Re
   if (unused !== undefined)
     throw usageError(`--rename names ${unused}, which is not restored`, 'name a topic that is being restored')
   const warnings = [...warningsOf(manifest, saved), ...leftOutWarnings(manifest, saved, choice)]
-  const topics = saved.map((topic) => keepingDeleted(plannedTopic(topic, choice), warnings))
-  const twice = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
-  if (twice !== undefined)
-    throw usageError(`two topics would have the name ${twice.name}`, 'restore them one by one, with --rename')
+  const topics = saved.map((topic) => withRetentionLifted(plannedTopic(topic, choice), warnings))
+  const duplicate = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
+  if (duplicate !== undefined)
+    throw usageError(`two topics would have the name ${duplicate.name}`, 'restore them one by one, with --rename')
   const isAll = choice.topics.length === 0
   return {
     topics,
@@ -156,13 +156,21 @@ function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTo
   for (const group of saved.map((each) => ({ ...each, queues: each.queues.map(fromLogStart) }))) {
     const { groupId } = group
     // A queue's default group has the queue's name, so renaming the queue renames that group too.
-    const own = renamed(group.queues.filter(({ topic }) => topic === groupId))
-    const ownControls = renamed(group.controls.filter(({ topic }) => topic === groupId))
-    if (own[0] !== undefined) add({ ...group, groupId: own[0].topic, offsets: [], queues: own, controls: ownControls })
+    const defaultGroupQueues = renamed(group.queues.filter(({ topic }) => topic === groupId))
+    const defaultGroupControls = renamed(group.controls.filter(({ topic }) => topic === groupId))
+    if (defaultGroupQueues[0] !== undefined)
+      add({
+        ...group,
+        groupId: defaultGroupQueues[0].topic,
+        offsets: [],
+        queues: defaultGroupQueues,
+        controls: defaultGroupControls,
+      })
     const offsets = renamed(group.offsets)
     const queues = renamed(group.queues.filter(({ topic }) => topic !== groupId))
     const controls = renamed(group.controls.filter(({ topic }) => topic !== groupId))
-    if (offsets.length + queues.length > 0 || (isAll && own.length === 0)) add({ ...group, offsets, queues, controls })
+    if (offsets.length + queues.length > 0 || (isAll && defaultGroupQueues.length === 0))
+      add({ ...group, offsets, queues, controls })
   }
   return [...groups.values()].filter(hasState)
 }
@@ -172,7 +180,7 @@ function chosenTopics({ topics }: BackupManifest, names: readonly string[]): rea
   return [...new Set(names)].map((name) => {
     const found = topics.filter((topic) => topic.name === name)
     // If several topics have this name, the most recent one is chosen.
-    const newest = found.find(({ missingSince }) => missingSince === null) ?? found.sort(byEnd).at(-1)
+    const newest = found.find(({ missingSince }) => missingSince === null) ?? found.sort(byDeletionTime).at(-1)
     const chosen = newest ?? topics.find(({ topicId }) => topicId === name)
     if (chosen !== undefined) return chosen
     const hint = '`stratalog backup verify` lists the topics of a backup.'
@@ -180,7 +188,7 @@ function chosenTopics({ topics }: BackupManifest, names: readonly string[]): rea
   })
 }
 
-function byEnd(a: BackupTopic, b: BackupTopic): number {
+function byDeletionTime(a: BackupTopic, b: BackupTopic): number {
   return (a.missingSince ?? '') < (b.missingSince ?? '') ? -1 : 1
 }
 
@@ -203,7 +211,7 @@ function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreChoic
 }
 
 /** Lifts retention limits that would at once delete the records that `--with-deleted` restores, and adds a warning. */
-function keepingDeleted(topic: PlannedTopic, warnings: Warning[]): PlannedTopic {
+function withRetentionLifted(topic: PlannedTopic, warnings: Warning[]): PlannedTopic {
   const { name, saved, partitions } = topic
   const hasDeleted = partitions.some(({ partition, startOffset, endOffset }) => {
     return startOffset < Math.min(saved.partitions[partition]!.logStartOffset, endOffset)

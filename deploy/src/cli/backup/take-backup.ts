@@ -16,7 +16,7 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import type { BackupDirectory } from './backup-directory.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun } from './backup-run.ts'
 import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest, type Omission } from './manifest.ts'
-import { pruned, withPass } from './merge-manifest.ts'
+import { mergePass, pruned } from './merge-manifest.ts'
 import { saveAccess } from './parts/access.ts'
 import { saveDelayedJobs } from './parts/delayed-jobs.ts'
 import { saveGroups } from './parts/groups.ts'
@@ -74,7 +74,7 @@ export async function takeBackup(
     pass = new BackupPass()
     for (const save of Object.values(PARTS)) await save(run, pass, directory)
   } while (pass.needsAnotherPass && ++passCount < PASSES_MAX)
-  const merged = { ...withPass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
+  const merged = { ...mergePass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
   const manifest = options.prune ? pruned(merged) : merged
   directory.save(manifest)
   directory.removeUnreferenced(manifest)

@@ -40,10 +40,10 @@ const NO_COMPLETE_RUN: Warning = {
 export async function verifyBackupDirectory(
   directory: BackupDirectory,
   signal: AbortSignal,
-  onFile: (bytes: number, ofBytes: number) => void,
+  onFile: (bytes: number, totalBytes: number) => void,
 ): Promise<BackupVerdict> {
   const manifest = directory.read()
-  const ofBytes = manifest.topics.reduce((sum, topic) => sum + totalOf(topic).bytes, 0)
+  const totalBytes = manifest.topics.reduce((sum, topic) => sum + totalOf(topic).bytes, 0)
   let bytes = 0
   const topics: VerifiedTopic[] = []
   for (const topic of manifest.topics) {
@@ -52,7 +52,7 @@ export async function verifyBackupDirectory(
       signal.throwIfAborted()
       await collect(problems, () => checkRecordFile(directory.pathOf(file.path), file))
       bytes += file.bytes
-      onFile(bytes, ofBytes)
+      onFile(bytes, totalBytes)
       // Signals are handled between files.
       await new Promise((resolve) => setImmediate(resolve))
     }

@@ -18,7 +18,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
 import { returnMemoryWhenIdle } from './idle-memory.ts'
-import { endSmallStart, useOptimizingCompiler } from './small-start.ts'
+import { applyServingFlags, useOptimizingCompiler } from './small-start.ts'
 import { syncFileSystem } from './sync-file-system.ts'
 
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
@@ -66,7 +66,7 @@ async function serve(options: BrokerOptions): Promise<void> {
   ignoreOutputErrors()
   tuneHeapForBroker()
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
-    endSmallStart()
+    applyServingFlags()
     useOptimizingCompiler(true)
   }
   const shutdown = new ShutdownSignal()
@@ -84,7 +84,7 @@ async function serve(options: BrokerOptions): Promise<void> {
       : `${JSON.stringify({ event: 'ready', brokerId, address: `${host}:${port}`, dataDir, pid: process.pid })}\n`,
   )
   sendToParent({ kind: 'ready', brokerId, host, port })
-  endSmallStart()
+  applyServingFlags()
   returnMemoryWhenIdle((pauseMsMax) => {
     broker.releaseCaches()
     broker.announcePause(pauseMsMax)

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 
 /** Prints whether a function that also ran during startup is compiled after V8's usual number of calls. */
 const PROGRAM = `
-  import { endSmallStart, startSmall } from ${JSON.stringify(new URL('small-start.ts', import.meta.url).href)}
+  import { applyServingFlags, startSmall } from ${JSON.stringify(new URL('small-start.ts', import.meta.url).href)}
   function size(record) {
     return record.key.length + record.value.length + 8
   }
@@ -14,7 +14,7 @@ const PROGRAM = `
   }
   startSmall()
   callOften(500)
-  endSmallStart()
+  applyServingFlags()
   callOften(1200)
   // It is compiled on another thread, and used from the next call on.
   for (let wait = 0; wait < 100 && %ActiveTierIsIgnition(size); wait++) {

@@ -30,14 +30,14 @@ const SERVING_FLAGS: V8Flags = {
 }
 
 /** Call this before the broker's modules are loaded. */
-export function startSmall(): void {
+export function applyStartupFlags(): void {
   // The native CRC-32C package includes mimalloc, which would allocate a 2 MB huge page for very little data.
   process.env['MIMALLOC_ALLOW_THP'] ??= '0'
   setV8Flags(STARTING_FLAGS)
 }
 
 /** Call this when the broker is ready, or before it recovers data. */
-export function endSmallStart(): void {
+export function applyServingFlags(): void {
   setV8Flags(SERVING_FLAGS)
 }
 

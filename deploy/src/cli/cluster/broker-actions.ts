@@ -4,7 +4,7 @@ import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { listed, waitUntilDone } from '../output/waiting.ts'
 import { BROKER_COLUMNS } from './broker-table.ts'
-import { departureOf, handoverOf, partitionsOn } from './broker-waits.ts'
+import { partitionsOn, pendingDecommission, pendingDrain } from './broker-waits.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
 
 interface MaintenanceOptions extends ClusterOptions {
@@ -29,7 +29,7 @@ export async function drainBroker(
       return
     }
     let stays: readonly string[] = []
-    if (wait) ({ broker, stays } = await waitUntilDone(handoverOf(admin, brokerId)))
+    if (wait) ({ broker, stays } = await waitUntilDone(pendingDrain(admin, brokerId)))
     const left = broker?.leaderCount ?? 0
     const handing = `it still leads ${counted(left, 'partition')} and is transferring them`
     const rest =
@@ -72,7 +72,7 @@ export async function decommissionBroker(
       return
     }
     if (wait) {
-      await waitUntilDone(departureOf(admin, brokerId))
+      await waitUntilDone(pendingDecommission(admin, brokerId))
       broker = null
     }
     const sentence =

@@ -8,13 +8,13 @@ import { counted } from '@stratalog/proto'
 import { listed, type Obstacle, type PendingChange } from '../output/waiting.ts'
 
 /** Waits until a broker that is being decommissioned has left the cluster. */
-export function departureOf(admin: AdminClient, brokerId: number): PendingChange<{ readonly removed: true }> {
+export function pendingDecommission(admin: AdminClient, brokerId: number): PendingChange<{ readonly removed: true }> {
   return {
     poll: async () => ((await findBroker(admin, brokerId)) === null ? { removed: true } : null),
     explain: async () => {
       const broker = await findBroker(admin, brokerId)
       if (broker !== null && !broker.decommissioning) return decommissionCancelled(brokerId)
-      return whyNotEmpty(brokerId, await partitionsOn(admin, brokerId))
+      return decommissionObstacle(brokerId, await partitionsOn(admin, brokerId))
     },
   }
 }
@@ -36,7 +36,7 @@ export interface Handover {
 }
 
 /** Waits until a drained broker leads nothing that others could lead. */
-export function handoverOf(admin: AdminClient, brokerId: number): PendingChange<Handover> {
+export function pendingDrain(admin: AdminClient, brokerId: number): PendingChange<Handover> {
   const led = async (): Promise<PartitionDescription[]> =>
     (await admin.describePartitions({ includeInternal: true })).filter(({ leaderId }) => leaderId === brokerId)
   return {
@@ -68,7 +68,7 @@ async function findBroker(admin: AdminClient, brokerId: number): Promise<BrokerD
   return brokers.find((each) => each.brokerId === brokerId) ?? null
 }
 
-function whyNotEmpty(brokerId: number, left: readonly PartitionDescription[]): Obstacle {
+function decommissionObstacle(brokerId: number, left: readonly PartitionDescription[]): Obstacle {
   const only = left.filter(({ leaderId, replicas }) => leaderId === null && replicas.length === 1)
   if (only.length > 0) {
     return {

@@ -51,18 +51,18 @@ export function findAccess(options: AccessOptions, environment: Variables): Clus
   const inUse = isNamed ? null : profiles.inUse
   // The default profile's credentials must not be sent to a different cluster.
   if (inUse !== null) sources.push(readProfile(profiles.pathOf(inUse), profiles))
-  return accessFromEnvironment(joined(sources))
+  return accessFromEnvironment(mergeSources(sources))
 }
 
 /** Converts the options and their profile to variables, with absolute file paths. Errors: `FILE_NOT_FOUND`, `USAGE`. */
 export function variablesOf(options: AccessOptions): Variables {
   const given = withAbsolutePaths(fromOptions(options), process.cwd())
-  if (options.profile === undefined) return joined([given])
-  return joined([given, readProfile(options.profile, new ProfileStore(process.env))])
+  if (options.profile === undefined) return mergeSources([given])
+  return mergeSources([given, readProfile(options.profile, new ProfileStore(process.env))])
 }
 
 /** Takes each group of variables from the first source that sets it. */
-function joined(sources: readonly Variables[]): Variables {
+function mergeSources(sources: readonly Variables[]): Variables {
   const groups = [['STRATALOG_BOOTSTRAP'], TLS, LOGIN]
   const found = groups.flatMap((names) => {
     const source = sources.find((each) => names.some((name) => each[name])) ?? {}

@@ -87,7 +87,7 @@ export async function upgradeCluster(
   const { dryRun: validateOnly = false, output } = options
   await withClient(options, async ({ admin }) => {
     const cluster = await admin.describeCluster()
-    if (cluster.featureLevel === 0) throw withoutLevels(cluster)
+    if (cluster.featureLevel === 0) throw featureLevelsUnsupportedError(cluster)
     const featureLevel = options.level ?? Math.max(...cluster.brokers.map((broker) => broker.featureLevelMax))
     const change = await admin.upgradeCluster({ featureLevel, validateOnly })
     printDone(upgradeSentence(change, validateOnly), { ...change, validateOnly }, output)
@@ -100,7 +100,7 @@ function upgradeSentence({ featureLevel, previousFeatureLevel }: FeatureLevelCha
   return `the cluster went from feature level ${previousFeatureLevel} to ${featureLevel}; this cannot be undone`
 }
 
-function withoutLevels({ brokerId, version }: ClusterDescription): StratalogError {
+function featureLevelsUnsupportedError({ brokerId, version }: ClusterDescription): StratalogError {
   const text = `broker ${brokerId}, which handled the request, runs release ${version}, which does not support feature levels`
   return new StratalogError('FEATURE_UPDATE_FAILED', text)
 }

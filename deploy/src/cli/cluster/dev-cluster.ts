@@ -55,7 +55,7 @@ export class DevCluster implements AsyncDisposable {
     const failure = new AbortController()
     setMaxListeners(plan.length, failure.signal)
     const starting = plan.map(({ brokerId, port, settings }) => {
-      const own = {
+      const brokerOptions = {
         brokerId,
         dataDir: join(dataDir, `broker-${brokerId}`),
         logPath: join(dataDir, `broker-${brokerId}.log`),
@@ -64,7 +64,7 @@ export class DevCluster implements AsyncDisposable {
         settings: { ...settings, ...options.settings },
         nodeFlags: options.nodeFlags?.(brokerId) ?? [],
       }
-      return BrokerProcess.start(own, failure.signal).catch((error: unknown) => failure.abort(error))
+      return BrokerProcess.start(brokerOptions, failure.signal).catch((error: unknown) => failure.abort(error))
     })
     const cluster = new DevCluster((await Promise.all(starting)).flatMap((broker) => broker ?? []))
     if (!failure.signal.aborted) return cluster

@@ -14,7 +14,7 @@ const run = actionsOf(() => import('../cluster/broker-actions.ts'))
 const configure = actionsOf(() => import('../cluster/broker-settings.ts'))
 /** The small-heap settings must be applied before the broker's modules load and grow the heap. */
 const runBroker = actionsOf(async () => {
-  const { startSmall } = await import('../broker/small-start.ts')
+  const { applyStartupFlags: startSmall } = await import('../broker/small-start.ts')
   startSmall()
   return await import('../broker/run-broker.ts')
 })('runBroker')

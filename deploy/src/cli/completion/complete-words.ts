@@ -6,7 +6,7 @@
 import type { Argument, Command, Option } from 'commander'
 
 /** Kinds of names that are looked up in the cluster or on disk. */
-export type Named = 'topics' | 'groups' | 'queues' | 'profiles'
+export type NameKind = 'topics' | 'groups' | 'queues' | 'profiles'
 
 /** Options given so far, by commander's names for them. */
 export type GivenOptions = Readonly<Record<string, string>>
@@ -17,7 +17,7 @@ export const FILES = ':files'
 /**
  * Matches the candidates that are safe to offer. A group id can be any text, including shell metacharacters.
  */
-const PLAIN = /^[\w.:@%+,/=-]+$/
+const SHELL_SAFE = /^[\w.:@%+,/=-]+$/
 
 interface Position {
   readonly command: Command
@@ -32,13 +32,16 @@ interface Position {
 export async function completeWords(
   program: Command,
   words: readonly string[],
-  namesOf: (kind: Named, options: GivenOptions) => Promise<readonly string[]>,
+  namesOf: (kind: NameKind, options: GivenOptions) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   const typed = words.at(-1) ?? ''
   const { command, options, argumentCount, pending } = positionAfter(program, words.slice(0, -1))
   const matching = (candidates: readonly string[]): string[] =>
-    candidates.filter((each) => each.startsWith(typed) && PLAIN.test(each))
-  const valuesOf = async (choices: readonly string[] | undefined, kind: Named | 'files' | null): Promise<string[]> => {
+    candidates.filter((each) => each.startsWith(typed) && SHELL_SAFE.test(each))
+  const valuesOf = async (
+    choices: readonly string[] | undefined,
+    kind: NameKind | 'files' | null,
+  ): Promise<string[]> => {
     if (choices !== undefined) return matching(choices)
     if (kind === null) return []
     return kind === 'files' ? [FILES] : matching(await namesOf(kind, options))
@@ -89,20 +92,20 @@ function argumentAt({ registeredArguments }: Command, count: number): Argument |
   return registeredArguments[count] ?? (last?.variadic ? last : undefined)
 }
 
-function kindOfOption({ long, flags }: Option): Named | 'files' | null {
+function kindOfOption({ long, flags }: Option): NameKind | 'files' | null {
   if (long === '--topic' || long === '--into') return 'topics'
   if (long === '--group') return 'groups'
   if (long === '--profile') return 'profiles'
   return /<(file|dir|folder|path)>/.test(flags) ? 'files' : null
 }
 
-function kindOfArgument(command: Command, argument: Argument): Named | 'files' | null {
+function kindOfArgument(command: Command, argument: Argument): NameKind | 'files' | null {
   const name = argument.name()
   if (name === 'topic' || name === 'topics') return 'topics'
   if (name === 'group') return 'groups'
   if (/^(file|path|dir|folder)s?$/.test(name)) return 'files'
   if (name !== 'name' || command.name() === 'create' || command.name() === 'add') return null
-  const kinds: Readonly<Record<string, Named>> = {
+  const kinds: Readonly<Record<string, NameKind>> = {
     topic: 'topics',
     queue: 'queues',
     profile: 'profiles',

@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ProfileStore } from '../profile/profile-store.ts'
-import { completeWords, type GivenOptions, type Named } from './complete-words.ts'
+import { completeWords, type GivenOptions, type NameKind } from './complete-words.ts'
 import { SHELL_SCRIPTS, type Shell } from './shell-scripts.ts'
 
 /** Completion must stay responsive. */
@@ -21,7 +21,7 @@ export async function printCandidates(words: readonly string[], _: object, comma
   writeOutput(found.map((each) => `${each}\n`).join(''))
 }
 
-async function namesOf(kind: Named, options: GivenOptions): Promise<readonly string[]> {
+async function namesOf(kind: NameKind, options: GivenOptions): Promise<readonly string[]> {
   if (kind === 'profiles') return new ProfileStore(process.env).names()
   // Imported lazily, so that other completions stay fast.
   const { withClient } = await import('../cluster/connect.ts')

@@ -49,19 +49,19 @@ export function planConsume(
 ): GroupConsumeRequest | TopicConsumeRequest {
   const { group, pattern: topicPattern, instanceId, partition, until } = options
   if (group === undefined) {
-    refuse(topicPattern !== undefined, '--pattern requires --group', 'add --group NAME')
-    refuse(instanceId !== undefined, '--instance-id requires --group', 'add --group NAME')
-    refuse(topics.length > 1, 'reading several topics requires --group', 'add --group NAME, or name one topic')
+    rejectIf(topicPattern !== undefined, '--pattern requires --group', 'add --group NAME')
+    rejectIf(instanceId !== undefined, '--instance-id requires --group', 'add --group NAME')
+    rejectIf(topics.length > 1, 'reading several topics requires --group', 'add --group NAME, or name one topic')
     const [topic] = topics
     if (topic === undefined) throw usageError('no topic given', 'specify a topic, such as: consume flights')
     return { kind: 'topic', topic }
   }
   const noTopic = topics.length === 0 && topicPattern === undefined
-  refuse(noTopic, 'no topic given', 'specify topics or --pattern REGEXP')
+  rejectIf(noTopic, 'no topic given', 'specify topics or --pattern REGEXP')
   const shared = '--partition cannot be used with --group: the group assigns the partitions'
-  refuse(partition !== undefined, shared, 'omit one of them')
+  rejectIf(partition !== undefined, shared, 'omit one of them')
   const endless = '--until cannot be used with --group'
-  refuse(until !== undefined, endless, 'omit --until; use --count to limit the number of records')
+  rejectIf(until !== undefined, endless, 'omit --until; use --count to limit the number of records')
   return { kind: 'group', group, topics, topicPattern, instanceId, from: groupStart(options.from, group) }
 }
 
@@ -74,6 +74,6 @@ function groupStart(text: string, group: string): GroupStart {
   throw usageError('--from with an offset cannot be used with --group: the group has its own offsets', move)
 }
 
-function refuse(isWrong: boolean, message: string, hint: string): void {
+function rejectIf(isWrong: boolean, message: string, hint: string): void {
   if (isWrong) throw usageError(message, hint)
 }

@@ -73,13 +73,18 @@ export class GroupEnd {
     try {
       if (await this.#isBeyondLog(subscription.assignment)) return
       const group = await this.#admin.describeGroup(subscription.group)
-      const own = group.members.find(({ memberId }) => memberId === subscription.memberId)
-      const isSettled = group.state !== 'assigning' && own !== undefined && own.revoking.length === 0
-      const isComplete = isSettled && own.target.length === own.assigned.length
+      const thisMember = group.members.find(({ memberId }) => memberId === subscription.memberId)
+      const isSettled = group.state !== 'assigning' && thisMember !== undefined && thisMember.revoking.length === 0
+      const isComplete = isSettled && thisMember.target.length === thisMember.assigned.length
       const { assignment } = subscription
-      if (this.#timer === null || !isComplete || own.target.length !== assignment.length || !this.#isRead(assignment))
+      if (
+        this.#timer === null ||
+        !isComplete ||
+        thisMember.target.length !== assignment.length ||
+        !this.#isRead(assignment)
+      )
         return
-      const owners = ownersOfUnread(group, own.memberId, performance.now() - this.#startedAtMs)
+      const owners = ownersOfUnread(group, thisMember.memberId, performance.now() - this.#startedAtMs)
       if (this.#mustWaitFor(owners)) return
       this.leftToOthers = owners
       this.close()

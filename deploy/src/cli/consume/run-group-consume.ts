@@ -179,14 +179,14 @@ function printGroupEvents(
 ): void {
   const { group } = subscription
   // Each partition is reported when its leader responds. Reports that arrive together share a line.
-  let given: TopicPartition[] = []
+  let newlyAssigned: TopicPartition[] = []
   subscription.on('assigned', (topicPartitions) => {
-    if (given.length === 0) setTimeout(printGiven, ASSIGNMENT_DELAY_MS).unref()
-    given.push(...topicPartitions)
+    if (newlyAssigned.length === 0) setTimeout(printAssigned, ASSIGNMENT_DELAY_MS).unref()
+    newlyAssigned.push(...topicPartitions)
   })
-  const printGiven = (): void => {
-    if (!subscription.closed) log(`group ${group} assigned ${formatTopicPartitions(given)}\n`)
-    given = []
+  const printAssigned = (): void => {
+    if (!subscription.closed) log(`group ${group} assigned ${formatTopicPartitions(newlyAssigned)}\n`)
+    newlyAssigned = []
   }
   subscription.on('revoked', (topicPartitions) => {
     if (!subscription.closed) log(`group ${group} revoked ${formatTopicPartitions(topicPartitions)}\n`)

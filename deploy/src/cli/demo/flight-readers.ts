@@ -15,11 +15,11 @@ const MEMBER_NAMES = ['reader-1', 'reader-2'] as const
 const SESSION_TIMEOUT_MS = 6_000
 const COMMIT_INTERVAL_MS = 1_000
 const POLL_INTERVAL_MS = 20
-const SHARING_DEADLINE_MS = 60_000
+const ASSIGNMENT_TIMEOUT_MS = 60_000
 /** Longest wait for the members to leave: the brokers may be stopping too. */
 const LEAVE_TIMEOUT_MS = 2_000
 
-export interface ReaderShare {
+export interface MemberSummary {
   readonly name: string
   readonly partitions: readonly number[]
   readonly recordCount: number
@@ -29,7 +29,7 @@ export interface ReadResult extends Pick<ReadLedger, 'recordCount' | 'bytes' | '
   readonly durationMs: number
   /** Whether the group had committed anything before. */
   readonly resumed: boolean
-  readonly shares: readonly ReaderShare[]
+  readonly shares: readonly MemberSummary[]
 }
 
 interface Member {
@@ -68,7 +68,7 @@ export class FlightReaders implements AsyncDisposable {
   /** Reads up to the current ends of the partitions and commits. */
   async readAll(admin: Client['admin'], signal: AbortSignal): Promise<ReadResult> {
     const committed = await admin.fetchOffsets(FLIGHTS_GROUP, [], { signal })
-    await this.#untilShared(admin, signal)
+    await this.#waitForAssignment(admin, signal)
     const startedAtMs = performance.now()
     const ends = await endsOf(admin, signal)
     for (const member of this.#members) void this.#read(member)
@@ -77,7 +77,7 @@ export class FlightReaders implements AsyncDisposable {
     await Promise.all(this.#members.map(({ subscription }) => subscription.commit()))
     const { recordCount, bytes, repeatedCount, samples } = this.#ledger
     const resumed = committed.some(({ offset }) => offset !== null && offset > 0)
-    return { recordCount, bytes, durationMs, repeatedCount, resumed, samples, shares: this.#shares() }
+    return { recordCount, bytes, durationMs, repeatedCount, resumed, samples, shares: this.#memberSummaries() }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -105,15 +105,15 @@ export class FlightReaders implements AsyncDisposable {
   }
 
   /** Resolves when both members have partitions and the group is stable. */
-  async #untilShared(admin: Client['admin'], signal: AbortSignal): Promise<void> {
-    const deadlineMs = performance.now() + SHARING_DEADLINE_MS
+  async #waitForAssignment(admin: Client['admin'], signal: AbortSignal): Promise<void> {
+    const deadlineMs = performance.now() + ASSIGNMENT_TIMEOUT_MS
     for (;;) {
       const seen = await admin.describeGroup(FLIGHTS_GROUP, { signal }).catch((error: unknown) => {
         // Right after a start there may be no coordinator yet.
         if (isStratalogError(error) && error.retriable) return error
         throw error
       })
-      if (!isStratalogError(seen) && this.#isSharedIn(seen)) return
+      if (!isStratalogError(seen) && this.#isAssignedIn(seen)) return
       if (performance.now() > deadlineMs) {
         const why = isStratalogError(seen) ? seen.message : seen.reasons.join(' ') || seen.state
         const text = `the members of group ${FLIGHTS_GROUP} were not assigned partitions: ${why}`
@@ -123,10 +123,14 @@ export class FlightReaders implements AsyncDisposable {
     }
   }
 
-  #isSharedIn({ state, members }: GroupDescription): boolean {
+  #isAssignedIn({ state, members }: GroupDescription): boolean {
     const isShared = this.#members.every(({ subscription }) => {
-      const own = members.find(({ memberId }) => memberId === subscription.memberId)
-      return own !== undefined && own.assigned.length > 0 && own.assigned.length === subscription.assignment.length
+      const described = members.find(({ memberId }) => memberId === subscription.memberId)
+      return (
+        described !== undefined &&
+        described.assigned.length > 0 &&
+        described.assigned.length === subscription.assignment.length
+      )
     })
     return isShared && state === 'stable'
   }
@@ -139,7 +143,7 @@ export class FlightReaders implements AsyncDisposable {
     while (!isRead()) await delay(POLL_INTERVAL_MS, signal)
   }
 
-  #shares(): ReaderShare[] {
+  #memberSummaries(): MemberSummary[] {
     return this.#members.map(({ name, subscription }) => ({
       name,
       partitions: subscription.assignment.map(({ partition }) => partition),

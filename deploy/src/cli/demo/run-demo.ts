@@ -14,7 +14,7 @@ import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { FLIGHTS_GROUP, FlightReaders, type ReaderShare, type ReadResult } from './flight-readers.ts'
+import { FLIGHTS_GROUP, FlightReaders, type MemberSummary, type ReadResult } from './flight-readers.ts'
 import { FLIGHT_COUNT } from './flights.ts'
 import { FLIGHTS_TOPIC, type LoadResult, loadFlights } from './load-flights.ts'
 
@@ -89,7 +89,7 @@ function printReadResult(result: ReadResult): void {
   const amount = `${formatCount(recordCount)}${resumed ? ' more' : ''}, ${formatBytes(bytes)}`
   if (recordCount === 0) printLine(`${group} resumes from its committed offsets: it has read everything already\n`)
   else printLine(`${group} read ${amount}, in ${formatDuration(durationMs)}: ${rate}; no duplicates\n`)
-  const columns: readonly Column<ReaderShare>[] = [
+  const columns: readonly Column<MemberSummary>[] = [
     left('MEMBER', ({ name }) => name),
     left('PARTITIONS', ({ partitions }) => formatPartitions(partitions)),
     right('RECORDS', ({ recordCount: count }) => formatCount(count)),

@@ -10,14 +10,19 @@ import type { HostsReport } from './check-hosts.ts'
 import type { Finding } from './finding.ts'
 import { type ArchivedFile, tarOf } from './tar.ts'
 
-export interface BundleFacts {
+export interface BundleContents {
   readonly cluster: ClusterDescription
   readonly seen: HostsReport | null
   readonly findings: readonly Finding[]
 }
 
 /** Errors: `OUTPUT_EXISTS`, `OUTPUT_FAILED`. */
-export async function writeBundle(path: string, admin: AdminClient, facts: BundleFacts, nowMs: number): Promise<void> {
+export async function writeBundle(
+  path: string,
+  admin: AdminClient,
+  facts: BundleContents,
+  nowMs: number,
+): Promise<void> {
   const { cluster, seen, findings } = facts
   const directory = `stratalog-${new Date(nowMs).toISOString().replace(/[:.]/g, '-')}`
   const file = (name: string, data: unknown): ArchivedFile => {

@@ -14,7 +14,7 @@ export interface HostsReport {
 const SKEW_MS_MAX = 1000
 /** A broker needs two file descriptors for each partition that is written to. */
 const OPEN_FILES_MIN = 4096
-const OPEN_FILES_SHARE_MAX = 0.8
+const OPEN_FILES_FRACTION_MAX = 0.8
 const THREAD_POOL_MIN = 24
 const DAY_MS = 86_400_000
 const EXPIRY_DAYS = 30
@@ -53,10 +53,10 @@ function checkClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }
     const text = `the clock of broker ${first.brokerId} is ${formatDuration(apartMs)} ahead of broker ${last.brokerId}, which affects record timestamps, retention and authentication. Run on the host with the wrong time`
     return [finding('problem', 'clocks', text, command)]
   }
-  const hereMs = Math.abs(clockAheadMs)
-  if (hereMs - roundTripMs / 2 > SKEW_MS_MAX) {
+  const localSkewMs = Math.abs(clockAheadMs)
+  if (localSkewMs - roundTripMs / 2 > SKEW_MS_MAX) {
     const direction = clockAheadMs > 0 ? 'behind' : 'ahead of'
-    const text = `the clock of this host is ${formatDuration(hereMs)} ${direction} the brokers`
+    const text = `the clock of this host is ${formatDuration(localSkewMs)} ${direction} the brokers`
     return [finding('warning', 'clocks', text, command)]
   }
   return [finding('ok', 'clocks', `the clocks of the brokers and this host differ by less than ${SKEW_MS_MAX} ms`)]
@@ -66,12 +66,12 @@ function checkLimits(hosts: readonly BrokerHost[]): Finding[] {
   const found = hosts.flatMap(({ brokerId, openFiles, openFilesMax, threadPoolSize }): Finding[] => {
     const raise = 'ulimit -n 65536'
     const advice = 'raise the limit where it is started, or LimitNOFILE of its systemd unit'
-    const isNearlyOut = openFilesMax > 0 && openFiles > openFilesMax * OPEN_FILES_SHARE_MAX
-    const figures = `broker ${brokerId} has ${openFiles} files open and may open ${openFilesMax}`
+    const isNearlyOut = openFilesMax > 0 && openFiles > openFilesMax * OPEN_FILES_FRACTION_MAX
+    const openFilesText = `broker ${brokerId} has ${openFiles} files open and may open ${openFilesMax}`
     return [
-      ...(isNearlyOut ? [finding('problem', 'limits', `${figures}: ${advice}`, raise)] : []),
+      ...(isNearlyOut ? [finding('problem', 'limits', `${openFilesText}: ${advice}`, raise)] : []),
       ...(!isNearlyOut && openFilesMax > 0 && openFilesMax < OPEN_FILES_MIN
-        ? [finding('warning', 'limits', `${figures}, which is low: ${advice}`, raise)]
+        ? [finding('warning', 'limits', `${openFilesText}, which is low: ${advice}`, raise)]
         : []),
       ...(threadPoolSize < THREAD_POOL_MIN
         ? [

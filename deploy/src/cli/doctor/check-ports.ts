@@ -12,7 +12,7 @@ export async function checkPorts(brokers: readonly BrokerDescription[]): Promise
   const endpoints = brokers.flatMap(({ brokerId, address, state }) => {
     return address === null || state === 'unreachable' ? [] : [{ brokerId, address }]
   })
-  const faults = await Promise.all(endpoints.map(({ address }) => faultOf(address.host, address.port)))
+  const faults = await Promise.all(endpoints.map(({ address }) => probeConnection(address.host, address.port)))
   const found = endpoints.flatMap(({ brokerId, address }, i) => {
     const fault = faults[i] ?? null
     if (fault === null) return []
@@ -25,7 +25,7 @@ export async function checkPorts(brokers: readonly BrokerDescription[]): Promise
 }
 
 /** Returns the reason why connecting failed, or null on success. */
-function faultOf(host: string, port: number): Promise<string | null> {
+function probeConnection(host: string, port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: TIMEOUT_MS })
     const finish = (fault: string | null): void => {

@@ -96,18 +96,18 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
 }
 
 function checkAll(lags: readonly GroupLag[], options: GroupLagOptions): void {
-  const late = lags.flatMap(({ groupId, total }) => {
+  const lagging = lags.flatMap(({ groupId, total }) => {
     const excess = excessOf(total, options)
     return excess.length === 0 ? [] : [{ groupId, text: `${groupId} by ${excess.map(({ lag }) => lag).join(' and ')}` }]
   })
-  const [worst] = late
+  const [worst] = lagging
   if (worst !== undefined) {
     throw new CommandError(
       'LAGGING',
-      `${late.length} of ${lags.length} groups are too far behind: ${listed(late.map(({ text }) => text))}`,
+      `${lagging.length} of ${lags.length} groups are too far behind: ${listed(lagging.map(({ text }) => text))}`,
       `inspect the first one: stratalog group describe ${shellWord(worst.groupId)}`,
       EXIT_STATUS.unhealthy,
-      { groups: late.map(({ groupId }) => groupId).join(',') },
+      { groups: lagging.map(({ groupId }) => groupId).join(',') },
     )
   }
   const unknown = lags.filter(({ total }) => total.unknownCount > 0).map(({ groupId }) => groupId)

@@ -39,7 +39,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     if (plan.length === 0) throw await nothingToMove(admin, groupId)
     const moves = plan.filter(({ fromOffset, toOffset }) => fromOffset !== toOffset)
     if (output === 'table') writeOutput(renderResets(plan))
-    refuseFailed(plan, 'nothing was moved')
+    throwIfAnyFailed(plan, 'nothing was moved')
     if (dryRun || moves.length === 0) {
       const sentence =
         moves.length === 0
@@ -51,7 +51,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     const warning = `This moves ${counted(moves.length, 'offset')} of group ${groupId}${seekTimeText(to)}.`
     await confirm({ warning, name: groupId, refusal: 'nothing was moved' }, options.yes === true)
     const done = await admin.resetOffsets(groupId, { to, partitions: byTopic(moves) })
-    refuseFailed(done, 'the others were moved')
+    throwIfAnyFailed(done, 'the others were moved')
     // The end of a partition may have grown since the offsets were shown.
     if (output === 'table' && differ(done, moves)) writeOutput(renderResets(done))
     const data = { moved: true, groupId, resets: done.map(resetAsJson) }
@@ -81,7 +81,7 @@ function changeText({ fromOffset: from, toOffset: to }: OffsetResetResult): stri
   return `${to > from ? '+' : '-'}${formatCount(Math.abs(to - from))}`
 }
 
-function refuseFailed(resets: readonly OffsetResetResult[], consequence: string): void {
+function throwIfAnyFailed(resets: readonly OffsetResetResult[], consequence: string): void {
   const failed = resets.filter(({ error }) => error !== null)
   const [first] = failed
   if (first === undefined || first.error === null) return

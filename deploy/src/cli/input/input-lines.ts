@@ -21,9 +21,9 @@ export interface InputLinesOptions {
   readonly onWarning: (warning: Warning) => void
 }
 
-const RETURN = 0x0d
+const CARRIAGE_RETURN = 0x0d
 const NEWLINES: Readonly<Record<string, Buffer>> = { 'utf-16le': Buffer.of(0x0a, 0), 'utf-16be': Buffer.of(0, 0x0a) }
-const KEEP = 'add --encoding binary if this is intended'
+const BINARY_ENCODING_HINT = 'add --encoding binary if this is intended'
 
 export class InputLines implements LineLocation {
   readonly #options: InputLinesOptions
@@ -35,12 +35,12 @@ export class InputLines implements LineLocation {
   /**
    * Whether the carriage return warning may still be printed. It appears once per input, only with `--encoding auto`.
    */
-  #watchesReturns: boolean
-  #watchesUtf8: boolean
+  #mayWarnOfCarriageReturn: boolean
+  #mayWarnOfInvalidUtf8: boolean
 
   constructor(options: InputLinesOptions) {
     this.#options = options
-    this.#watchesReturns = this.#watchesUtf8 = options.encoding === 'auto'
+    this.#mayWarnOfCarriageReturn = this.#mayWarnOfInvalidUtf8 = options.encoding === 'auto'
   }
 
   get source(): string | null {
@@ -73,7 +73,7 @@ export class InputLines implements LineLocation {
     if (last === null) return
     if (this.#toUtf8 !== null) return yield* this.#textLines(last)
     this.#lineNumber++
-    if (this.#lineNumber === 1 && last.includes(RETURN))
+    if (this.#lineNumber === 1 && last.includes(CARRIAGE_RETURN))
       this.#warnOfReturns('is the only line and contains carriage returns')
     yield this.#checked(last)
   }
@@ -93,24 +93,28 @@ export class InputLines implements LineLocation {
     const { encoding: choice, isText, source, lineBytesMax } = this.#options
     const encoding = encodingOf(this.#head, choice, isText, source)
     const tooLong = (): Error =>
-      invalidLine(this.#next, `is longer than ${lineBytesMax} bytes`, 'each line is one record: check the line endings')
+      invalidLine(
+        this.#nextLocation,
+        `is longer than ${lineBytesMax} bytes`,
+        'each line is one record: check the line endings',
+      )
     this.#splitter = new LineSplitter(lineBytesMax, tooLong, NEWLINES[encoding.name])
     this.#toUtf8 = this.#converter(encoding)
     return this.#head.subarray(encoding.markBytes)
   }
 
-  get #next(): LineLocation {
+  get #nextLocation(): LineLocation {
     return { source: this.source, lineNumber: this.#lineNumber + 1 }
   }
 
   #converter({ name }: InputEncoding): ((line: Buffer) => Buffer) | null {
     if (name === 'bytes') return null
-    const refuse = (): Error =>
-      invalidLine(this.#next, `is not ${name}`, 'specify its encoding, such as --encoding windows-1252')
+    const invalidEncodingError = (): Error =>
+      invalidLine(this.#nextLocation, `is not ${name}`, 'specify its encoding, such as --encoding windows-1252')
     if (name === 'utf-8') {
       return (line) => {
         if (isUtf8(line)) return line
-        throw refuse()
+        throw invalidEncodingError()
       }
     }
     const decoder = new TextDecoder(name, { fatal: true, ignoreBOM: true })
@@ -118,7 +122,7 @@ export class InputLines implements LineLocation {
       try {
         return Buffer.from(decoder.decode(line))
       } catch {
-        throw refuse()
+        throw invalidEncodingError()
       }
     }
   }
@@ -126,9 +130,9 @@ export class InputLines implements LineLocation {
   /** Converts a line to UTF-8 and splits it further at `\r`, which is the line ending of classic Mac OS. */
   *#textLines(bytes: Buffer): Generator<Buffer, void, undefined> {
     const text = this.#toUtf8!(bytes)
-    const end = text.at(-1) === RETURN ? text.length - 1 : text.length
+    const end = text.at(-1) === CARRIAGE_RETURN ? text.length - 1 : text.length
     let start = 0
-    for (let at = text.indexOf(RETURN); at !== -1 && at < end; at = text.indexOf(RETURN, start)) {
+    for (let at = text.indexOf(CARRIAGE_RETURN); at !== -1 && at < end; at = text.indexOf(CARRIAGE_RETURN, start)) {
       this.#lineNumber++
       yield text.subarray(start, at)
       start = at + 1
@@ -139,10 +143,11 @@ export class InputLines implements LineLocation {
 
   /** Returns the line unchanged, and warns if it looks like text in another encoding. */
   #checked(line: Buffer): Buffer {
-    if (this.#watchesReturns && line.at(-1) === RETURN) this.#warnOfReturns('ends with a carriage return')
-    if (this.#watchesUtf8 && !isUtf8(line)) {
-      this.#watchesUtf8 = false
-      const hint = `name the encoding if it is text, such as --encoding windows-1252; ${KEEP}`
+    if (this.#mayWarnOfCarriageReturn && line.at(-1) === CARRIAGE_RETURN)
+      this.#warnOfReturns('ends with a carriage return')
+    if (this.#mayWarnOfInvalidUtf8 && !isUtf8(line)) {
+      this.#mayWarnOfInvalidUtf8 = false
+      const hint = `name the encoding if it is text, such as --encoding windows-1252; ${BINARY_ENCODING_HINT}`
       this.#options.onWarning({
         code: 'NOT_UTF8',
         message: `${lineText(this)} is not UTF-8 and is stored as it is`,
@@ -153,9 +158,9 @@ export class InputLines implements LineLocation {
   }
 
   #warnOfReturns(what: string): void {
-    if (!this.#watchesReturns) return
-    this.#watchesReturns = false
-    const hint = `add --encoding utf-8 to treat it as a line ending, as in Windows files; ${KEEP}`
+    if (!this.#mayWarnOfCarriageReturn) return
+    this.#mayWarnOfCarriageReturn = false
+    const hint = `add --encoding utf-8 to treat it as a line ending, as in Windows files; ${BINARY_ENCODING_HINT}`
     this.#options.onWarning({
       code: 'CARRIAGE_RETURN',
       message: `${lineText(this)} ${what}, stored as part of the record`,

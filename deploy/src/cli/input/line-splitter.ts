@@ -9,20 +9,20 @@ const NEWLINE = Buffer.of(0x0a)
 
 export class LineSplitter {
   readonly #lineBytesMax: number
-  readonly #refuse: () => Error
+  readonly #tooLongError: () => Error
   readonly #newline: Buffer
   #pieces: Buffer[] = []
   #pendingBytes = 0
   /** First byte of a two-byte character that continues in the next chunk. */
-  #half: Buffer | null = null
+  #splitCharacterByte: Buffer | null = null
 
   /**
-   * @param refuse creates the error for a line longer than `lineBytesMax`.
+   * @param tooLongError creates the error for a line longer than `lineBytesMax`.
    * @param newline in the input's encoding, so two bytes for UTF-16.
    */
-  constructor(lineBytesMax: number, refuse: () => Error, newline: Buffer = NEWLINE) {
+  constructor(lineBytesMax: number, tooLongError: () => Error, newline: Buffer = NEWLINE) {
     this.#lineBytesMax = lineBytesMax
-    this.#refuse = refuse
+    this.#tooLongError = tooLongError
     this.#newline = newline
   }
 
@@ -43,8 +43,8 @@ export class LineSplitter {
 
   /** The last line if it does not end with a newline, else `null`. */
   end(): Buffer | null {
-    const half = this.#half ?? Buffer.alloc(0)
-    this.#half = null
+    const half = this.#splitCharacterByte ?? Buffer.alloc(0)
+    this.#splitCharacterByte = null
     return this.#pieces.length === 0 && half.length === 0 ? null : this.#complete(half)
   }
 
@@ -57,9 +57,9 @@ export class LineSplitter {
   }
 
   #wholeCharacters(bytes: Buffer): Buffer {
-    const chunk = this.#half === null ? bytes : Buffer.concat([this.#half, bytes])
+    const chunk = this.#splitCharacterByte === null ? bytes : Buffer.concat([this.#splitCharacterByte, bytes])
     const length = chunk.length & ~1
-    this.#half = length === chunk.length ? null : chunk.subarray(length)
+    this.#splitCharacterByte = length === chunk.length ? null : chunk.subarray(length)
     return chunk.subarray(0, length)
   }
 
@@ -73,6 +73,6 @@ export class LineSplitter {
   }
 
   #checkLength(bytes: number): void {
-    if (bytes > this.#lineBytesMax) throw this.#refuse()
+    if (bytes > this.#lineBytesMax) throw this.#tooLongError()
   }
 }

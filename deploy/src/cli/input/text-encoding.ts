@@ -14,16 +14,16 @@ export interface InputEncoding {
   readonly markBytes: number
 }
 
-interface Mark {
+interface ByteOrderMark {
   readonly name: string
   readonly bytes: Buffer
 }
 
-const NO_DECODER = 'utf-32'
+const UNSUPPORTED_UTF32 = 'utf-32'
 /** Longer marks come first, because the UTF-32 mark starts with the UTF-16 mark. */
-const MARKS: readonly Mark[] = [
-  { name: NO_DECODER, bytes: Buffer.of(0xff, 0xfe, 0, 0) },
-  { name: NO_DECODER, bytes: Buffer.of(0, 0, 0xfe, 0xff) },
+const BYTE_ORDER_MARKS: readonly ByteOrderMark[] = [
+  { name: UNSUPPORTED_UTF32, bytes: Buffer.of(0xff, 0xfe, 0, 0) },
+  { name: UNSUPPORTED_UTF32, bytes: Buffer.of(0, 0, 0xfe, 0xff) },
   { name: 'utf-8', bytes: Buffer.of(0xef, 0xbb, 0xbf) },
   { name: 'utf-16le', bytes: Buffer.of(0xff, 0xfe) },
   { name: 'utf-16be', bytes: Buffer.of(0xfe, 0xff) },
@@ -31,7 +31,7 @@ const MARKS: readonly Mark[] = [
 const SAMPLE_BYTES = 512
 const SAMPLE_BYTES_MIN = 8
 /** Input looks like UTF-16 if at least this fraction of its characters has a zero byte, as Latin letters do. */
-const LATIN_SHARE = 0.9
+const LATIN_FRACTION_MIN = 0.9
 
 /** Errors: `USAGE` for an unknown encoding. */
 export function checkEncoding(choice: EncodingChoice): EncodingChoice {
@@ -48,7 +48,7 @@ export function checkEncoding(choice: EncodingChoice): EncodingChoice {
 
 /** Whether `head` may be the beginning of a longer byte order mark. */
 export function isPartOfMark(head: Buffer): boolean {
-  return MARKS.some(({ bytes }) => bytes.length > head.length && bytes.subarray(0, head.length).equals(head))
+  return BYTE_ORDER_MARKS.some(({ bytes }) => bytes.length > head.length && bytes.subarray(0, head.length).equals(head))
 }
 
 /**
@@ -64,11 +64,11 @@ export function encodingOf(
 ): InputEncoding {
   if (choice === 'binary') return { name: 'bytes', markBytes: 0 }
   const input = source ?? 'the input'
-  const mark = MARKS.find(({ bytes }) => head.subarray(0, bytes.length).equals(bytes))
-  if (mark?.name === NO_DECODER) throw invalid(`${input} is UTF-32, which cannot be read`, 'save it as UTF-8')
-  const isOpen = choice === 'auto' || (choice === 'utf-16' && mark?.name !== 'utf-8')
+  const mark = BYTE_ORDER_MARKS.find(({ bytes }) => head.subarray(0, bytes.length).equals(bytes))
+  if (mark?.name === UNSUPPORTED_UTF32) throw invalid(`${input} is UTF-32, which cannot be read`, 'save it as UTF-8')
+  const acceptsDetectedMark = choice === 'auto' || (choice === 'utf-16' && mark?.name !== 'utf-8')
   if (mark !== undefined) {
-    if (isOpen || mark.name === choice) return { name: mark.name, markBytes: mark.bytes.length }
+    if (acceptsDetectedMark || mark.name === choice) return { name: mark.name, markBytes: mark.bytes.length }
     throw invalid(`${input} begins with the byte order mark of ${mark.name}, not of ${choice}`, 'omit --encoding')
   }
   if (choice !== 'auto') return { name: choice === 'utf-16' ? 'utf-16le' : choice, markBytes: 0 }
@@ -86,7 +86,7 @@ function unmarkedUtf16(head: Buffer): string | null {
   if (length < SAMPLE_BYTES_MIN) return null
   const zeros = [0, 0] as [number, number]
   for (let at = 0; at < length; at++) if (head[at] === 0) zeros[at & 1 ? 1 : 0]++
-  const enough = (length / 2) * LATIN_SHARE
+  const enough = (length / 2) * LATIN_FRACTION_MIN
   if (zeros[0] === 0 && zeros[1] >= enough) return 'utf-16le'
   return zeros[1] === 0 && zeros[0] >= enough ? 'utf-16be' : null
 }

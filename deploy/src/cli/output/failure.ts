@@ -69,6 +69,6 @@ export function renderFailure(failure: Failure, format: OutputFormat): string {
 function operationalFields(error: Error): { code: string; hint: string; exitStatus: number } | null {
   if (!('code' in error) || typeof error.code !== 'string') return null
   if (!('hint' in error) || typeof error.hint !== 'string') return null
-  const own = 'exitStatus' in error && typeof error.exitStatus === 'number' ? error.exitStatus : EXIT_STATUS.failure
-  return { code: error.code, hint: error.hint, exitStatus: own }
+  const status = 'exitStatus' in error && typeof error.exitStatus === 'number' ? error.exitStatus : EXIT_STATUS.failure
+  return { code: error.code, hint: error.hint, exitStatus: status }
 }

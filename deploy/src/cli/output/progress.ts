@@ -53,9 +53,9 @@ export interface ProduceProgress {
 
 export function produceLine(progress: ProduceProgress, elapsedMs: number): string {
   const { recordCount, bytes, totalBytes, acknowledgedCount } = progress
-  const share = totalBytes
+  const totalText = totalBytes
     ? ` of ${formatBytes(totalBytes)} (${Math.min(100, Math.floor((100 * bytes) / totalBytes))} %)`
     : ''
   const rate = formatRate(recordCount, bytes, elapsedMs)
-  return `read ${formatCount(recordCount)} records, ${formatBytes(bytes)}${share}, ${rate}; ${formatCount(acknowledgedCount)} acknowledged`
+  return `read ${formatCount(recordCount)} records, ${formatBytes(bytes)}${totalText}, ${rate}; ${formatCount(acknowledgedCount)} acknowledged`
 }

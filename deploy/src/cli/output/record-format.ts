@@ -71,7 +71,7 @@ export function contentAsJson(record: Omit<PrintableRecord, 'topic' | 'partition
 const EMPTY = Buffer.alloc(0)
 const NULL_TEXT = Buffer.from('NULL')
 
-const LETTERS: Record<string, (record: PrintableRecord) => string | Buffer> = {
+const PLACEHOLDERS: Record<string, (record: PrintableRecord) => string | Buffer> = {
   t: (record) => record.topic,
   p: (record) => String(record.partition),
   o: (record) => String(record.offset),
@@ -117,7 +117,7 @@ function parseTemplate(template: string): (string | ((record: PrintableRecord) =
     throw usageError(`invalid value ${JSON.stringify(template)} for --format`, `use ${known}`)
   return [...template.matchAll(/%(.?)|\\x([0-9a-fA-F]{2})|\\(.)|[^%\\]+|\\/gs)].map(([text, letter, hex, escaped]) => {
     if (letter !== undefined) {
-      const piece = LETTERS[letter]
+      const piece = PLACEHOLDERS[letter]
       if (piece === undefined) throw usageError(`--format has the unknown letter %${letter}`, `use ${known}`)
       return piece
     }

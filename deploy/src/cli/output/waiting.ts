@@ -59,7 +59,7 @@ export async function waitUntilDone<Result extends object>(
       const obstacle = seen ?? (await change.explain().catch(asNoResponse))
       if (obstacle.hint === null) stuckSinceMs = null
       else stuckSinceMs ??= nowMs
-      if (stuckSinceMs !== null && nowMs - stuckSinceMs >= times.blockedTimeoutMs) throw outcomeOf(obstacle)
+      if (stuckSinceMs !== null && nowMs - stuckSinceMs >= times.blockedTimeoutMs) throw errorOf(obstacle)
       if (nowMs >= explainAtMs && obstacle.reason !== lastReason) log(`waiting: ${obstacle.reason}`)
       if (nowMs >= explainAtMs) {
         lastReason = obstacle.reason
@@ -87,7 +87,7 @@ function asNoResponse(error: unknown): NoResponse {
   throw error
 }
 
-function outcomeOf(obstacle: Obstacle): Error {
+function errorOf(obstacle: Obstacle): Error {
   if (obstacle instanceof NoResponse) return obstacle.error
   return new CommandError('BLOCKED', obstacle.reason, obstacle.hint ?? '', EXIT_STATUS.unhealthy)
 }

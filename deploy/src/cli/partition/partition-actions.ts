@@ -6,7 +6,7 @@ import { formatBytes } from '../output/quantity.ts'
 import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
 import { waitUntilDone } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'
-import { moveOf } from './partition-waits.ts'
+import { pendingMove } from './partition-waits.ts'
 import { inSync, REPLICA_COLUMNS } from './replica-table.ts'
 
 const PARTITION_COLUMNS: readonly Column<PartitionDescription>[] = [
@@ -60,7 +60,7 @@ export async function movePartition(
       return
     }
     if (wait && placement.targetReplicas.length > 0) {
-      const { replicas: placed } = await waitUntilDone(moveOf(admin, { topic, partition, to: replicas }))
+      const { replicas: placed } = await waitUntilDone(pendingMove(admin, { topic, partition, to: replicas }))
       placement = { replicas: placed, targetReplicas: [] }
     }
     const moving = placement.targetReplicas.length > 0

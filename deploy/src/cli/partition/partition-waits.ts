@@ -4,7 +4,7 @@ import type { Obstacle, PendingChange } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'
 
 /** Waits until the replicas are on the brokers `to`. @returns their ids, the preferred leader first. */
-export function moveOf(
+export function pendingMove(
   admin: AdminClient,
   { topic, partition, to }: { readonly topic: string; readonly partition: number; readonly to: readonly number[] },
 ): PendingChange<{ readonly replicas: number[] }> {

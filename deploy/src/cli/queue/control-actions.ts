@@ -8,7 +8,7 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
 import { type Binding, bindingText, controlsAsData, rateLimitText, readControls } from './group-controls.ts'
-import { probe, type QueueOptions, withExistingQueue, withQueue } from './open-queue.ts'
+import { type QueueOptions, queueExists, withExistingQueue, withQueue } from './open-queue.ts'
 
 interface BindingOptions extends QueueOptions {
   readonly key?: readonly string[]
@@ -44,7 +44,7 @@ export async function setRateLimit(name: string, limit: RateLimit | 'none', opti
 export async function addBinding(name: string, options: BindingOptions): Promise<void> {
   const added = bindingsOf(options)
   await withQueue(name, options, async (queue) => {
-    const current = (await probe(queue)) ? await readBindings(queue, options) : []
+    const current = (await queueExists(queue)) ? await readBindings(queue, options) : []
     if (current.length === 0) await confirmNarrowing(queue, options)
     await setBindings(queue, options, [...without(current, added), ...added])
   })

@@ -6,7 +6,7 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
 import { peekedAsData } from './job-output.ts'
-import { probe, type QueueOptions, withExistingQueue, withQueue } from './open-queue.ts'
+import { type QueueOptions, queueExists, withExistingQueue, withQueue } from './open-queue.ts'
 import { jobsNotFound } from './show-jobs.ts'
 
 const NEWLINE = Buffer.from('\n')
@@ -16,7 +16,7 @@ export async function takeJobs(
   options: QueueOptions & { readonly count: number; readonly wait: number },
 ): Promise<void> {
   await withQueue(name, options, async (queue) => {
-    if (options.wait === 0) await probe(queue)
+    if (options.wait === 0) await queueExists(queue)
     for (const job of await queue.take({ count: options.count, waitMs: options.wait })) {
       const value = (job.value as Buffer | null) ?? Buffer.alloc(0)
       // Written before it is acknowledged, so that a failed write loses no job.

@@ -6,7 +6,7 @@ import { type Column, left, renderPairs, right } from '../output/table.ts'
 
 /** Jobs that are put through other protocols may have no value. */
 type Value = Buffer | null
-export type Listed = JobInfo<Value> | ScheduledJob<Value>
+export type ListedJob = JobInfo<Value> | ScheduledJob<Value>
 type Content = Pick<PeekedJob<Value>, 'key' | 'value' | 'headers'>
 type Pair = readonly [name: string, text: string | null]
 
@@ -24,7 +24,7 @@ export const PEEK_COLUMNS: readonly Column<PeekedJob<Value>>[] = [
   VALUE,
 ]
 
-export const JOB_COLUMNS: readonly Column<Listed>[] = [
+export const JOB_COLUMNS: readonly Column<ListedJob>[] = [
   left('JOB', ({ id }) => id),
   left('STATE', ({ state }) => state),
   left('PUT ID', (job) => (job.state === 'scheduled' ? job.id : (job.putId ?? NONE))),
@@ -60,7 +60,7 @@ export function peekedAsData(job: PeekedJob<Value>): object {
   return { id, putId, attempt, putAt, ...contentAsData(job) }
 }
 
-export function listedAsData(job: Listed): object {
+export function listedAsData(job: ListedJob): object {
   if (job.state === 'scheduled') {
     const { id, state, runAt, everyMs, cron, timeZone, priority, owner } = job
     return { id, state, runAt, everyMs, cron, timeZone, priority, owner, ...contentAsData(job) }
@@ -74,7 +74,7 @@ export function deadAsData(letter: DeadLetter): object {
   return { ...peekedAsData(letter), state: 'dead', group, attempts, error }
 }
 
-export function renderJob(job: Listed): string {
+export function renderJob(job: ListedJob): string {
   if (job.state === 'scheduled') {
     return renderDetails(job, [
       ['id', job.id],
@@ -119,9 +119,9 @@ function contentAsData({ key, value, headers }: Content): object {
   }
 }
 
-function renderDetails({ key, value, headers }: Content, facts: readonly Pair[]): string {
+function renderDetails({ key, value, headers }: Content, fields: readonly Pair[]): string {
   const pairs: Pair[] = [
-    ...facts,
+    ...fields,
     ['key', key],
     ...headers.map((header): Pair => ['header', `${header.key}=${bytesText(header.value)}`]),
     ['value', bytesText(value)],

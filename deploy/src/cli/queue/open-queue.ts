@@ -30,7 +30,7 @@ export async function withExistingQueue<Result>(
   action: (queue: Queue<Buffer>) => Promise<Result>,
 ): Promise<Result> {
   return await withQueue(name, options, async (queue) => {
-    if (await probe(queue)) return await action(queue)
+    if (await queueExists(queue)) return await action(queue)
     throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `queue '${name}' does not exist`, {
       hint: 'list the queues with `stratalog queue list`; the first job or worker creates a queue',
       topic: name,
@@ -39,7 +39,7 @@ export async function withExistingQueue<Result>(
 }
 
 /** Whether the queue exists. Fails quickly if no broker is reachable, whereas the calls of a queue would retry. */
-export async function probe({ client, name }: Queue<Buffer>): Promise<boolean> {
+export async function queueExists({ client, name }: Queue<Buffer>): Promise<boolean> {
   try {
     await client.admin.describeTopics([name])
     return true

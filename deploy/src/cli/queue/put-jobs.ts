@@ -13,7 +13,7 @@ import { withResumeHint } from '../produce/resume-hint.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BATCH_COUNT_MAX, headerProblem, type InputJob, JobInput } from './job-input.ts'
 import { JobSender } from './job-sender.ts'
-import { probe, type QueueOptions, withQueue } from './open-queue.ts'
+import { type QueueOptions, queueExists, withQueue } from './open-queue.ts'
 import { PutReport } from './put-report.ts'
 
 /** Durations are in ms. */
@@ -51,7 +51,7 @@ export async function putJobs(name: string, values: readonly string[], options: 
   try {
     await withQueue(name, options, async (queue) => {
       const put = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
-      await probe(queue)
+      await queueExists(queue)
       // Validates the options and creates the queue before the first line arrives, which may take long.
       await queue.putMany([], { ...put, signal })
       const sender = new JobSender(queue, put, (ids) => report.addIds(ids))

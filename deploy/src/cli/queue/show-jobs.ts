@@ -9,7 +9,7 @@ import {
   DEAD_COLUMNS,
   deadAsData,
   JOB_COLUMNS,
-  type Listed,
+  type ListedJob,
   listedAsData,
   PEEK_COLUMNS,
   peekedAsData,
@@ -52,7 +52,7 @@ export async function showJob(
   id: string,
   options: QueueOptions & { readonly dead?: true; readonly value?: true },
 ): Promise<void> {
-  const found = await withExistingQueue<DeadLetter | Listed | null>(name, options, (queue) =>
+  const found = await withExistingQueue<DeadLetter | ListedJob | null>(name, options, (queue) =>
     options.dead ? queue.dead.getJob(id) : queue.getJob(id),
   )
   if (found === null) throw jobsNotFound(name, [id], options.dead === true)
@@ -69,7 +69,7 @@ export function jobsNotFound(queue: string, ids: readonly string[], isDead: bool
   return new CommandError('NOT_FOUND', message, hint, EXIT_STATUS.notFound)
 }
 
-async function* unfinished(queue: Queue<Buffer>, state: JobState | undefined): AsyncGenerator<Listed> {
+async function* unfinished(queue: Queue<Buffer>, state: JobState | undefined): AsyncGenerator<ListedJob> {
   yield* queue.jobs({ state })
   if (state === undefined || state === 'delayed') yield* queue.delayedJobs()
 }

@@ -76,29 +76,33 @@ export function planReplayRequest(topics: readonly string[], options: ReplayComm
   const { plan, from, to, splits, splitSize, resume, data } = options
   const target = targetOf(options)
   const fromPlan = plan !== undefined
-  refuse(
+  rejectIf(
     topics.length === 0 && !fromPlan && resume !== true,
     'no topic given',
     'specify a topic, such as: replay orders',
   )
-  refuse(
+  rejectIf(
     fromPlan && (topics.length > 0 || from !== undefined || to !== undefined),
     '--plan already defines the range',
     'omit topics, --from and --to',
   )
-  refuse(new Set(topics).size < topics.length, 'a topic is named twice', 'name each once')
-  refuse(
+  rejectIf(new Set(topics).size < topics.length, 'a topic is named twice', 'name each once')
+  rejectIf(
     splits !== undefined && splitSize !== undefined,
     '--splits and --split-size cannot be used together',
     'omit one of them',
   )
-  refuse(data === undefined && options.unsafeToLogEnd === true, '--unsafe-to-log-end requires --data', 'add --data DIR')
-  refuse(
+  rejectIf(
+    data === undefined && options.unsafeToLogEnd === true,
+    '--unsafe-to-log-end requires --data',
+    'add --data DIR',
+  )
+  rejectIf(
     data !== undefined && options.readFrom !== undefined,
     '--read-from cannot be used with --data',
     'omit one of them',
   )
-  refuse(
+  rejectIf(
     data !== undefined && options.bootstrap !== undefined && target.kind !== 'topic',
     '--data and --bootstrap cannot be used together',
     'omit one of them',
@@ -108,7 +112,7 @@ export function planReplayRequest(topics: readonly string[], options: ReplayComm
     from: boundOf('--from', from ?? 'earliest'),
     to: boundOf('--to', to ?? 'latest'),
     target,
-    form: formOf(options),
+    form: outputFormatOf(options),
     filter: filterOf(options),
   }
 }
@@ -129,37 +133,45 @@ export function boundOf(option: string, text: string): ReplayBound {
 }
 
 function targetOf({ out, into, partitions, checkpoint, resume, format, dryRun }: ReplayCommandOptions): ReplayTarget {
-  refuse(out !== undefined && into !== undefined, '--out and --into cannot be used together', 'omit one of them')
+  rejectIf(out !== undefined && into !== undefined, '--out and --into cannot be used together', 'omit one of them')
   if (into !== undefined) {
-    refuse(
+    rejectIf(
       resume === true && checkpoint === undefined,
       '--resume with --into needs --checkpoint',
       'add --checkpoint DIR',
     )
     return { kind: 'topic', topic: into, partitionCount: partitions ?? null, checkpointDir: checkpoint ?? null }
   }
-  refuse(partitions !== undefined, '--partitions requires --into', 'add --into TOPIC')
-  refuse(checkpoint !== undefined, '--checkpoint requires --into', 'with --out the checkpoint is in that directory')
+  rejectIf(partitions !== undefined, '--partitions requires --into', 'add --into TOPIC')
+  rejectIf(checkpoint !== undefined, '--checkpoint requires --into', 'with --out the checkpoint is in that directory')
   if (out !== undefined) return { kind: 'files', dir: out }
-  refuse(resume === true, '--resume requires a directory', 'add --out DIR')
+  rejectIf(resume === true, '--resume requires a directory', 'add --out DIR')
   const isText = format === 'ndjson' || format === 'csv'
-  refuse(!isText && dryRun !== true, `${format} cannot go to standard output`, 'add --out DIR, or use ndjson or csv')
+  rejectIf(!isText && dryRun !== true, `${format} cannot go to standard output`, 'add --out DIR, or use ndjson or csv')
   return { kind: 'stdout' }
 }
 
-function formOf({ format, compress, columns, fields, place, spreadsheet, into }: ReplayCommandOptions): FormOptions {
-  refuse(
+function outputFormatOf({
+  format,
+  compress,
+  columns,
+  fields,
+  place,
+  spreadsheet,
+  into,
+}: ReplayCommandOptions): FormOptions {
+  rejectIf(
     fields !== undefined && into !== undefined,
     '--into copies whole records, so --fields cannot be used',
     'omit one of them',
   )
   const given: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields)
-  refuse(
+  rejectIf(
     given !== undefined && columns !== 'auto' && columns !== 'json',
     `--fields requires JSON columns, not --columns ${columns}`,
     'omit one of them',
   )
-  refuse(spreadsheet === true && format !== 'csv', `--spreadsheet is for csv, not ${format}`, 'add --format csv')
+  rejectIf(spreadsheet === true && format !== 'csv', `--spreadsheet is for csv, not ${format}`, 'add --format csv')
   const kind = given === undefined ? columns : 'json'
   return { format, compression: compress, columns: kind, fields: given, place, spreadsheet }
 }
@@ -189,6 +201,6 @@ function timeOf(option: string, text: string): number {
   throw usageError(`${option} ${JSON.stringify(text)} is not a time`, forms)
 }
 
-function refuse(isWrong: boolean, message: string, hint: string): void {
+function rejectIf(isWrong: boolean, message: string, hint: string): void {
   if (isWrong) throw usageError(message, hint)
 }

@@ -61,8 +61,8 @@ export async function removeQuotas(options: EntityOptions & { readonly key?: rea
   const entity = entityOf(options)
   const name = entityText(entity)
   await withClient(options, async ({ admin }) => {
-    const own = (await admin.security.listQuotas()).find((each) => entityText(each.entity) === name)
-    const unset = Object.keys(own?.quotas ?? {}).filter((key) => options.key?.includes(key) ?? true)
+    const existing = (await admin.security.listQuotas()).find((each) => entityText(each.entity) === name)
+    const unset = Object.keys(existing?.quotas ?? {}).filter((key) => options.key?.includes(key) ?? true)
     if (unset.length === 0) {
       const hint = 'see `stratalog quota list`'
       throw new CommandError('NOT_FOUND', `there is no such quota for ${name}`, hint, EXIT_STATUS.notFound)

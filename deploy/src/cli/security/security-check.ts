@@ -70,18 +70,18 @@ async function checkBroker(
   timeoutMs: number,
 ): Promise<BrokerCheck> {
   const attempt = (security: Omit<ClusterAccess, 'bootstrap'>) => tryToCall(address, security, timeoutMs)
-  const [own, plain] = await Promise.all([
+  const [configuredError, plaintextError] = await Promise.all([
     attempt({ ...(tls === undefined ? {} : { tls }), ...(auth === undefined ? {} : { auth }) }),
     attempt({}),
   ])
   const validUntil = await certificateExpiry(address, timeoutMs)
-  const acceptsPlaintext = plain === null || plain.code === 'SASL_AUTHENTICATION_FAILED'
+  const acceptsPlaintext = plaintextError === null || plaintextError.code === 'SASL_AUTHENTICATION_FAILED'
   const ca = typeof tls === 'object' && tls.ca !== undefined ? { ca: tls.ca } : {}
-  const unauthenticated = acceptsPlaintext ? plain : await attempt({ tls: ca })
+  const unauthenticated = acceptsPlaintext ? plaintextError : await attempt({ tls: ca })
   const requiresAuthentication = unauthenticated?.code === 'SASL_AUTHENTICATION_FAILED'
   const isExpiring = validUntil !== null && validUntil.getTime() < Date.now() + RENEWAL_DAYS * DAY_MS
   const problems = [
-    ...(own === null ? [] : [own.message]),
+    ...(configuredError === null ? [] : [configuredError.message]),
     ...(acceptsPlaintext ? ['connections without TLS are accepted'] : []),
     ...(unauthenticated === null ? ['authentication is not required'] : []),
     ...(isExpiring ? ['the certificate expires soon'] : []),

@@ -38,9 +38,11 @@ export function printTopicDescriptions(described: readonly DescribedTopic[], for
  * Adds the status that the partition leaders report. A partition that is not in `statuses` keeps its plain metadata.
  */
 export function withStatus(topic: TopicMetadata, statuses: readonly PartitionDescription[]): TopicWithStatus {
-  const own = new Map(statuses.filter((status) => status.topic === topic.name).map((each) => [each.partition, each]))
+  const statusByPartition = new Map(
+    statuses.filter((status) => status.topic === topic.name).map((each) => [each.partition, each]),
+  )
   const partitions = topic.partitions.map((partition) => {
-    const status = own.get(partition.partition)
+    const status = statusByPartition.get(partition.partition)
     if (status === undefined) return { ...partition, replicaStates: [], problems: [] }
     const { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount, problems, replicas } = status
     const log = logStartOffset === null ? {} : { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount }

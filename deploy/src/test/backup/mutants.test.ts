@@ -32,7 +32,7 @@ const MUTANTS: readonly PlantedBug<object>[] = [
     source: RELEASED,
     edits: [
       { file: 'take-backup.ts', find: '  directory.save(begun)\n', replace: '' },
-      { file: 'backup-directory.ts', find: '!TOP_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
+      { file: 'backup-directory.ts', find: '!TOP_LEVEL_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
     ],
   },
   plant(

@@ -43,7 +43,7 @@ const MUTANTS: readonly PlantedBug<object>[] = [
   mutant(
     'replaces-a-schedule-by-a-plain-put',
     JOB_PLAN,
-    'keepsName ? job : { ...job, jobId: immediateId(job.jobId) }',
+    'usesPlainId ? job : { ...job, jobId: immediateId(job.jobId) }',
     'job',
   ),
   mutant(

@@ -159,18 +159,18 @@ function codeOf<Name extends string>(
 
 function toAcl(acl: stratalog.v1.Acl.$Properties): Acl {
   return {
-    resourceType: nameOr(RESOURCE_TYPES, acl.resourceType),
+    resourceType: nameOrUnknown(RESOURCE_TYPES, acl.resourceType),
     pattern: acl.patternType === PATTERN_TYPES.prefixed ? 'prefixed' : 'literal',
     name: acl.resourceName ?? '',
     principal: acl.principal ?? '',
     host: acl.host ?? '',
-    operation: nameOr(ACL_OPERATIONS, acl.operation),
-    permission: nameOr(ACL_PERMISSIONS, acl.permission),
+    operation: nameOrUnknown(ACL_OPERATIONS, acl.operation),
+    permission: nameOrUnknown(ACL_PERMISSIONS, acl.permission),
   }
 }
 
 /** Returns the name of a code, or `unknown-CODE` for a code that a later release has added. */
-function nameOr<Name extends string>(
+function nameOrUnknown<Name extends string>(
   codes: { readonly [Each in Name]: number },
   code: number | null | undefined,
 ): Name {

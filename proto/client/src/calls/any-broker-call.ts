@@ -31,7 +31,7 @@ export interface AnyBrokerOptions {
 }
 
 /** Time without a response after which the next broker is tried in parallel. */
-const SILENCE_MS = 400
+const NEXT_BROKER_DELAY_MS = 400
 
 /** @param brokers in the order to try them; not empty, and without duplicates. */
 export function callAnyBroker<T>(
@@ -69,7 +69,7 @@ export function callAnyBroker<T>(
       if (isDone || broker === undefined || (hasBegun && !repeatable)) return
       nextIndex++
       runningCount++
-      if (nextIndex < brokers.length) timer = setTimeout(startNext, SILENCE_MS)
+      if (nextIndex < brokers.length) timer = setTimeout(startNext, NEXT_BROKER_DELAY_MS)
       void run(broker)
     }
     const run = async (broker: BrokerAddress): Promise<void> => {
@@ -93,7 +93,7 @@ export function callAnyBroker<T>(
       startNext()
       if (runningCount > 0) return
       const last = failure ?? { error: new StratalogError('BROKER_NOT_AVAILABLE'), sent: false }
-      finish(notReached.size === brokers.length ? noneReached(notReached, last) : last)
+      finish(notReached.size === brokers.length ? allUnreachableFailure(notReached, last) : last)
     }
     startNext()
   })
@@ -103,7 +103,7 @@ export function callAnyBroker<T>(
  * Builds an error that lists every broker with its failure, because any of them may be the one that the user expected
  * to reach.
  */
-function noneReached(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: CallFailure): CallFailure {
+function allUnreachableFailure(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: CallFailure): CallFailure {
   if (errors.size < 2) return last
   const reasons = Array.from(errors, ([broker, { cause, message }]) => {
     const why = cause instanceof Error && cause.message !== '' ? cause.message : message

@@ -67,7 +67,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   #call: CallStream<OutgoingMessage<RequestIn>, ResponseOut> | null = null
   #channel: CallChannel | null = null
   /** Messages written before the connection was ready. Bounded as long as callers respect the result of `write`. */
-  #early: OutgoingMessage<RequestIn>[] = []
+  #pendingMessages: OutgoingMessage<RequestIn>[] = []
   #stopRenewing: (() => void) | null = null
   #unwrittenBytes = 0
   #full = false
@@ -119,7 +119,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
     if (this.#isEnded || this.#halfClosed) return false
     this.#unwrittenBytes += bytes
     const outgoing = { message, bytes, listeners }
-    if (this.#call === null) this.#early.push(outgoing)
+    if (this.#call === null) this.#pendingMessages.push(outgoing)
     else this.#send(this.#call, outgoing)
     if (this.#unwrittenBytes >= this.#writeBufferBytesMax) this.#full = true
     return !this.#full
@@ -194,8 +194,8 @@ export class BrokerStream<RequestIn, ResponseOut> {
     )
     call.on('end', () => setImmediate(() => this.#finish(null)))
     if (this.#paused) call.pause()
-    const early = this.#early
-    this.#early = []
+    const early = this.#pendingMessages
+    this.#pendingMessages = []
     this.#handlers.onOpen?.()
     for (const outgoing of early) this.#send(call, outgoing)
     if (this.#halfClosed) call.end()
@@ -223,7 +223,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
     this.#reservation.release()
     this.#stopRenewing?.()
     this.#stopRenewing = null
-    this.#early = []
+    this.#pendingMessages = []
     this.#wakeWaiters()
   }
 

@@ -68,7 +68,7 @@ export class GroupCaller {
   /** Brokers that have been found as coordinators, by id. */
   readonly #brokers = new Map<number | null, BrokerAddress>()
   /** Coordinator id by group id, from the last `listGroups` response. */
-  #listed = new Map<string, number>()
+  #listedCoordinatorIds = new Map<string, number>()
 
   constructor(client: RpcCaller, random: () => number = Math.random) {
     this.#client = client
@@ -86,7 +86,7 @@ export class GroupCaller {
    * Caches the coordinator ids of a group listing, so that later calls need no lookup if the broker's address is known.
    */
   useListing(groups: readonly { readonly groupId: string; readonly coordinatorId: number }[]): void {
-    this.#listed = new Map(groups.map(({ groupId, coordinatorId }) => [groupId, coordinatorId]))
+    this.#listedCoordinatorIds = new Map(groups.map(({ groupId, coordinatorId }) => [groupId, coordinatorId]))
   }
 
   /** Errors: the coordinator's own; the last error when the deadline comes first; CANCELLED, CLIENT_CLOSED. */
@@ -128,7 +128,8 @@ export class GroupCaller {
       } catch (error) {
         if (!isStratalogError(error)) throw error
         const isUncertain = UNCERTAIN_ERRORS.has(error.code)
-        const next = isUncertain || COORDINATOR_MOVED_ERRORS.has(error.code) ? this.#forget(groupId, error) : null
+        const next =
+          isUncertain || COORDINATOR_MOVED_ERRORS.has(error.code) ? this.#invalidateCoordinator(groupId, error) : null
         const mayRetry = isUncertain
           ? isRepeatable
           : COORDINATOR_MOVED_ERRORS.has(error.code) || RETRY_LATER_ERRORS.has(error.code)
@@ -179,10 +180,10 @@ export class GroupCaller {
   async #coordinator(groupId: string, options: CallOptions): Promise<Coordinator> {
     const known = this.#coordinators.get(groupId)
     if (known !== undefined) return known
-    const listed = this.#brokers.get(this.#listed.get(groupId) ?? null)
+    const listed = this.#brokers.get(this.#listedCoordinatorIds.get(groupId) ?? null)
     if (listed !== undefined) return { broker: listed, partition: null }
     const coordinator = await this.#find(groupId, options)
-    this.#remember(groupId, coordinator)
+    this.#cacheCoordinator(groupId, coordinator)
     return coordinator
   }
 
@@ -202,16 +203,16 @@ export class GroupCaller {
   }
 
   /** Drops the cached coordinator, and caches the one that the error names. @returns that coordinator, or `null`. */
-  #forget(groupId: string, { leader }: StratalogError): BrokerAddress | null {
+  #invalidateCoordinator(groupId: string, { leader }: StratalogError): BrokerAddress | null {
     const partition = this.#coordinators.get(groupId)?.partition ?? null
     this.#coordinators.delete(groupId)
-    this.#listed.delete(groupId)
+    this.#listedCoordinatorIds.delete(groupId)
     const broker = fromLeaderHint(leader)
-    if (broker !== null) this.#remember(groupId, { broker, partition })
+    if (broker !== null) this.#cacheCoordinator(groupId, { broker, partition })
     return broker
   }
 
-  #remember(groupId: string, coordinator: Coordinator): void {
+  #cacheCoordinator(groupId: string, coordinator: Coordinator): void {
     const { broker } = coordinator
     const [oldest = groupId] = this.#coordinators.keys()
     if (this.#coordinators.size >= GROUPS_MAX) this.#coordinators.delete(oldest)

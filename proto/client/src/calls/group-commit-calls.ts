@@ -52,7 +52,7 @@ interface PendingCommit {
   onAbandoned: (() => void) | null
 }
 
-interface Lane {
+interface CommitQueue {
   readonly key: string
   readonly broker: BrokerAddress
   waiting: PendingCommit[]
@@ -69,12 +69,12 @@ const OFFSET_BYTES = 64
 /** Maximum time that queued commits wait for the call in flight. After that, they are sent in a concurrent call. */
 const WAIT_MS_MAX = 100
 /** How long a broker that rejects CommitGroups receives individual commits. It may be upgraded in the meantime. */
-const ONE_BY_ONE_MS = 60_000
+const UNBATCHED_PERIOD_MS = 60_000
 /** The errors for an unknown or oversized call. The broker has done nothing. */
 const REJECTION_ERRORS: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'MESSAGE_TOO_LARGE'] as const)
 
 export class GroupCommitCalls {
-  readonly #lanes = new Map<string, Lane>()
+  readonly #queues = new Map<string, CommitQueue>()
   /** The time until which each broker receives individual commits, by address. */
   readonly #oneByOneUntilMs = new Map<string, number>()
 
@@ -118,52 +118,52 @@ export class GroupCommitCalls {
         for (const stop of stops) stop()
         return
       }
-      const lane = this.#laneOf(committer, coordinator)
-      lane.waiting.push(pending)
-      this.#scheduleFlush(lane)
+      const queue = this.#queueOf(committer, coordinator)
+      queue.waiting.push(pending)
+      this.#scheduleFlush(queue)
     })
   }
 
-  #laneOf({ accessKey }: Committer, { broker, partition }: Coordinator): Lane {
+  #queueOf({ accessKey }: Committer, { broker, partition }: Coordinator): CommitQueue {
     const key = `${formatAddress(broker)} ${partition} ${accessKey}`
-    let lane = this.#lanes.get(key)
-    if (lane === undefined) {
-      lane = { key, broker, waiting: [], callCount: 0, isFlushDue: false, waitTimer: null }
-      this.#lanes.set(key, lane)
+    let queue = this.#queues.get(key)
+    if (queue === undefined) {
+      queue = { key, broker, waiting: [], callCount: 0, isFlushDue: false, waitTimer: null }
+      this.#queues.set(key, queue)
     }
-    return lane
+    return queue
   }
 
   /** Batches the commits of one event loop turn, such as those triggered by the results of the previous call. */
-  #scheduleFlush(lane: Lane): void {
-    if (lane.isFlushDue) return
-    if (lane.callCount > 0) {
-      lane.waitTimer ??= setTimeout(() => this.#flush(lane), WAIT_MS_MAX)
+  #scheduleFlush(queue: CommitQueue): void {
+    if (queue.isFlushDue) return
+    if (queue.callCount > 0) {
+      queue.waitTimer ??= setTimeout(() => this.#flush(queue), WAIT_MS_MAX)
       return
     }
-    lane.isFlushDue = true
-    setImmediate(() => this.#flush(lane))
+    queue.isFlushDue = true
+    setImmediate(() => this.#flush(queue))
   }
 
-  #flush(lane: Lane): void {
-    if (lane.waitTimer !== null) clearTimeout(lane.waitTimer)
-    lane.waitTimer = null
-    lane.isFlushDue = false
-    const due = lane.waiting.filter(({ isSettled }) => !isSettled)
-    lane.waiting = []
-    for (const commits of this.#divide(lane.broker, due)) {
-      lane.callCount++
-      void this.#send(lane.broker, commits).finally(() => {
-        lane.callCount--
-        this.#onCallEnd(lane)
+  #flush(queue: CommitQueue): void {
+    if (queue.waitTimer !== null) clearTimeout(queue.waitTimer)
+    queue.waitTimer = null
+    queue.isFlushDue = false
+    const due = queue.waiting.filter(({ isSettled }) => !isSettled)
+    queue.waiting = []
+    for (const commits of this.#divide(queue.broker, due)) {
+      queue.callCount++
+      void this.#send(queue.broker, commits).finally(() => {
+        queue.callCount--
+        this.#onCallEnd(queue)
       })
     }
-    this.#onCallEnd(lane)
+    this.#onCallEnd(queue)
   }
 
-  #onCallEnd(lane: Lane): void {
-    if (lane.waiting.length > 0) this.#scheduleFlush(lane)
-    else if (lane.callCount === 0) this.#lanes.delete(lane.key)
+  #onCallEnd(queue: CommitQueue): void {
+    if (queue.waiting.length > 0) this.#scheduleFlush(queue)
+    else if (queue.callCount === 0) this.#queues.delete(queue.key)
   }
 
   /** Divides the commits into calls. */
@@ -210,14 +210,16 @@ export class GroupCommitCalls {
         return
       }
       if (commits.length > 1 && REJECTION_ERRORS.has(error.code)) {
-        this.#oneByOneUntilMs.set(formatAddress(broker), performance.now() + ONE_BY_ONE_MS)
+        this.#oneByOneUntilMs.set(formatAddress(broker), performance.now() + UNBATCHED_PERIOD_MS)
         await Promise.all(commits.filter(({ isSettled }) => !isSettled).map((each) => this.#send(broker, [each])))
         return
       }
     }
     for (const [index, each] of commits.entries()) {
       each.onAbandoned = null
-      each.settle(outcomes[index] ?? new StratalogError('UNKNOWN_SERVER_ERROR', "the response has no result for this group"))
+      each.settle(
+        outcomes[index] ?? new StratalogError('UNKNOWN_SERVER_ERROR', 'the response has no result for this group'),
+      )
     }
   }
 

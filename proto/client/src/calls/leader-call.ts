@@ -32,7 +32,7 @@ interface Reply<A> {
 }
 
 /** How long partitions are retried, unless the deadline of the call is sooner. */
-const RETRY_MS = 5_000
+const RETRY_TIMEOUT_MS = 5_000
 
 /** Errors after which a retry, at the same or a new leader, may succeed. */
 const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
@@ -57,7 +57,7 @@ export async function leaderCall<Q extends PartitionQuery, A extends PartitionRe
 ): Promise<A[]> {
   const { signal, timeoutMs = client.options.requestTimeoutMs } = options
   const deadlineMs = Date.now() + timeoutMs
-  const retryEndMs = Math.min(deadlineMs, Date.now() + RETRY_MS)
+  const retryEndMs = Math.min(deadlineMs, Date.now() + RETRY_TIMEOUT_MS)
   const results = new Array<A>(queries.length)
   let due = queries.map((_, index) => index)
   for (let failureCount = 1; ; failureCount++) {

@@ -14,7 +14,7 @@ import type { ClientCallOptions, RpcCaller } from './rpc-caller.ts'
 /** Errors after which it is unknown whether the change was made. */
 const RESPONSE_LOST_ERRORS: ReadonlySet<string> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'])
 /** The error that may follow a lost response while the only known broker restarts. */
-const RESTARTING = 'BROKER_NOT_AVAILABLE'
+const BROKER_RESTARTING_ERROR = 'BROKER_NOT_AVAILABLE'
 
 /** Sends an idempotent change. Errors: those of Client.call. */
 export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>(
@@ -24,16 +24,16 @@ export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>
   options: ClientCallOptions = {},
 ): Promise<ResponseOut> {
   const deadlineMs = performance.now() + (options.timeoutMs ?? client.options.requestTimeoutMs)
-  let lost: unknown = null
+  let lostResponseError: unknown = null
   for (let failureCount = 0; ; failureCount++) {
     await delay(backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random), options.signal)
     try {
       return await client.call(method, request, { ...options, timeoutMs: Math.max(1, deadlineMs - performance.now()) })
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      if (RESPONSE_LOST_ERRORS.has(error.code)) lost = error
-      else if (lost === null || error.code !== RESTARTING) throw error
-      if (performance.now() + RETRY_BACKOFF.maxMs >= deadlineMs) throw lost
+      if (RESPONSE_LOST_ERRORS.has(error.code)) lostResponseError = error
+      else if (lostResponseError === null || error.code !== BROKER_RESTARTING_ERROR) throw error
+      if (performance.now() + RETRY_BACKOFF.maxMs >= deadlineMs) throw lostResponseError
     }
   }
 }

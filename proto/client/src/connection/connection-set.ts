@@ -21,14 +21,14 @@ export interface Reservation {
   release(): void
 }
 
-interface Lane {
+interface ConnectionEntry {
   readonly connection: BrokerConnection
   longLivedCount: number
 }
 
 export class ConnectionSet {
   readonly first: BrokerConnection
-  readonly #lanes: Lane[]
+  readonly #entries: ConnectionEntry[]
   readonly #create: () => BrokerConnection
   readonly #onFull: () => void
   #isClosed = false
@@ -36,46 +36,48 @@ export class ConnectionSet {
   /** @param onFull called for each long-lived call that may have to wait, because no further connection is opened. */
   constructor(create: () => BrokerConnection, onFull: () => void) {
     this.first = create()
-    this.#lanes = [{ connection: this.first, longLivedCount: 0 }]
+    this.#entries = [{ connection: this.first, longLivedCount: 0 }]
     this.#create = create
     this.#onFull = onFull
   }
 
   reserveLongLived(): Reservation {
-    let lane: Lane | null = null
+    let entry: ConnectionEntry | null = null
     let isReleased = false
     const take = (): BrokerConnection => {
       if (isReleased || this.#isClosed) return this.first
-      lane = this.#vacantLane()
-      lane.longLivedCount++
-      return lane.connection
+      entry = this.#entryWithCapacity()
+      entry.longLivedCount++
+      return entry.connection
     }
     const release = (): void => {
-      if (!isReleased && lane !== null) lane.longLivedCount--
+      if (!isReleased && entry !== null) entry.longLivedCount--
       isReleased = true
     }
-    const needsLimit = this.first.streamCountMax === null && this.#lanes[0]!.longLivedCount > 0
+    const needsLimit = this.first.streamCountMax === null && this.#entries[0]!.longLivedCount > 0
     return { connection: needsLimit ? this.first.ready().then(take) : Promise.resolve(take()), release }
   }
 
   close(): void {
     this.#isClosed = true
-    for (const { connection } of this.#lanes) connection.close()
+    for (const { connection } of this.#entries) connection.close()
   }
 
-  #vacantLane(): Lane {
-    const vacant = this.#lanes.find((lane) => lane.longLivedCount < this.#capacityOf(lane))
+  #entryWithCapacity(): ConnectionEntry {
+    const vacant = this.#entries.find((entry) => entry.longLivedCount < this.#capacityOf(entry))
     if (vacant !== undefined) return vacant
-    if (this.#lanes.length >= CONNECTION_COUNT_MAX) {
+    if (this.#entries.length >= CONNECTION_COUNT_MAX) {
       this.#onFull()
-      return this.#lanes.slice(1).reduce((least, lane) => (lane.longLivedCount < least.longLivedCount ? lane : least))
+      return this.#entries
+        .slice(1)
+        .reduce((least, entry) => (entry.longLivedCount < least.longLivedCount ? entry : least))
     }
-    const lane = { connection: this.#create(), longLivedCount: 0 }
-    this.#lanes.push(lane)
-    return lane
+    const entry = { connection: this.#create(), longLivedCount: 0 }
+    this.#entries.push(entry)
+    return entry
   }
 
-  #capacityOf({ connection }: Lane): number {
+  #capacityOf({ connection }: ConnectionEntry): number {
     const streamCountMax = connection.streamCountMax ?? this.first.streamCountMax
     if (streamCountMax === null) return 1
     const capacity = Math.floor(streamCountMax * (1 - RESERVED_FRACTION))

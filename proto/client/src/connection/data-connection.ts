@@ -48,8 +48,8 @@ export class DataConnection {
   readonly #socket: Socket
   readonly #handlers: DataHandlers
   /** Responses buffered before `begin`; null afterwards. */
-  #early: FetchResponse[] | null = []
-  #isOver = false
+  #bufferedResponses: FetchResponse[] | null = []
+  #isClosed = false
 
   constructor(
     broker: BrokerAddress,
@@ -80,13 +80,13 @@ export class DataConnection {
   }
 
   get isOver(): boolean {
-    return this.#isOver
+    return this.#isClosed
   }
 
   /** Delivers the buffered responses, and from now on delivers responses as they arrive. */
   begin(): void {
-    const early = this.#early ?? []
-    this.#early = null
+    const early = this.#bufferedResponses ?? []
+    this.#bufferedResponses = null
     for (const response of early) this.#onResponse(response)
   }
 
@@ -99,18 +99,18 @@ export class DataConnection {
   }
 
   close(): void {
-    this.#isOver = true
+    this.#isClosed = true
     this.#socket.destroy()
   }
 
   #onResponse(response: FetchResponse): void {
-    if (this.#isOver) return
-    if (this.#early === null) this.#handlers.onResponse(response)
-    else this.#early.push(response)
+    if (this.#isClosed) return
+    if (this.#bufferedResponses === null) this.#handlers.onResponse(response)
+    else this.#bufferedResponses.push(response)
   }
 
   #end(error: StratalogError | null): void {
-    if (this.#isOver) return
+    if (this.#isClosed) return
     this.close()
     this.#handlers.onEnd(error)
   }

@@ -39,17 +39,17 @@ export interface WatchFindings<Connection> {
   readonly suspect: readonly Connection[]
 }
 
-interface State {
+interface ConnectionActivity {
   receivedBytes: number
   silentMs: number
 }
 
 /** A broker that is silent for this long is probed on another connection, and again after each further period. */
-const SUSPECT_MS = 1_000
+const PROBE_INTERVAL_MS = 1_000
 
 export class SilenceDetector<Connection extends WatchedConnection> {
   readonly #limits: SilenceLimits
-  readonly #connections = new Map<Connection, State>()
+  readonly #connections = new Map<Connection, ConnectionActivity>()
   /** Time without any byte from each connected broker, ms. */
   readonly #brokers = new Map<string, number>()
   #lastTickMs: number | null = null
@@ -116,8 +116,8 @@ export class SilenceDetector<Connection extends WatchedConnection> {
     for (const { broker, isSmall } of this.#connections.keys()) if (isSmall) skipped.add(broker)
     for (const connection of this.#connections.keys()) {
       const silentMs = this.silentMs(connection.broker)
-      const isDue = Math.floor(silentMs / SUSPECT_MS) > Math.floor((silentMs - stepMs) / SUSPECT_MS)
-      if (silentMs < SUSPECT_MS || !isDue || skipped.has(connection.broker)) continue
+      const isDue = Math.floor(silentMs / PROBE_INTERVAL_MS) > Math.floor((silentMs - stepMs) / PROBE_INTERVAL_MS)
+      if (silentMs < PROBE_INTERVAL_MS || !isDue || skipped.has(connection.broker)) continue
       skipped.add(connection.broker)
       suspect.push(connection)
     }

@@ -41,7 +41,7 @@ const OPTIONS: OptionNames<PasswordLogin & TokenLogin> = { user: true, password:
 /** The fraction of a token's lifetime after which it is renewed, as in Kafka's clients. */
 const RENEWAL_FRACTION = 0.8
 /** Minimum time for which a token is used regardless of its expiry, to tolerate clock skew. */
-const USE_MS_MIN = 1_000
+const TOKEN_LIFETIME_MS_MIN = 1_000
 /** Delay after a failed renewal while the old token is still valid. */
 const RENEWAL_PAUSE_MS = 1_000
 
@@ -160,7 +160,7 @@ function toHeader(credentials: Credentials, sessionId: string): Header {
     isToken ? `Bearer ${token}` : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`,
   )
   metadata.set(SESSION_HEADER, sessionId)
-  const lifetimeMs = isToken ? Math.max(USE_MS_MIN, lifetimeOf(token)) : Infinity
+  const lifetimeMs = isToken ? Math.max(TOKEN_LIFETIME_MS_MIN, lifetimeOf(token)) : Infinity
   const nowMs = performance.now()
   return { metadata, renewAtMs: nowMs + lifetimeMs * RENEWAL_FRACTION, expiresAtMs: nowMs + lifetimeMs }
 }

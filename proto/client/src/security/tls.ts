@@ -30,7 +30,10 @@ const OPTIONS: OptionNames<TlsOptions> = { ca: true, cert: true, key: true, serv
 const UNTRUSTED_CERTIFICATE_HINTS: readonly [RegExp, string][] = [
   [/ALTNAME/, 'Connect by a name that is in the certificate, or give tls.serverName.'],
   [/EXPIRED|NOT_YET_VALID/, "Replace the broker's certificate, and compare the clocks of both hosts."],
-  [/^(?!ERR_SSL_).*(CERT|ISSUER|SIGNATURE|INVALID_CA|INVALID_PURPOSE)/, "Pass the cluster's CA certificate as tls.ca."],
+  [
+    /^(?!ERR_SSL_).*(CERT|ISSUER|SIGNATURE|INVALID_CA|INVALID_PURPOSE)/,
+    "Pass the cluster's CA certificate as tls.ca, or as --tls-ca in the CLI.",
+  ],
 ]
 /** The alerts with which a broker rejects the client certificate. */
 const CLIENT_CERTIFICATE_ALERT = /^ERR_SSL_.*ALERT_.*(CERT|UNKNOWN_CA|ACCESS_DENIED)/

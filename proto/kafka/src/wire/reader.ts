@@ -96,7 +96,7 @@ export class KafkaReader {
   }
 
   string(): string {
-    return this.nullableString() ?? this.#refuseNull('string')
+    return this.nullableString() ?? this.#throwUnexpectedNull('string')
   }
 
   nullableString(): string | null {
@@ -111,7 +111,7 @@ export class KafkaReader {
   }
 
   bytes(): Buffer {
-    return this.nullableBytes() ?? this.#refuseNull('bytes')
+    return this.nullableBytes() ?? this.#throwUnexpectedNull('bytes')
   }
 
   nullableBytes(): Buffer | null {
@@ -124,7 +124,7 @@ export class KafkaReader {
   }
 
   array<Item>(read: ReadItem<Item>, version: number): Item[] {
-    return this.nullableArray(read, version) ?? this.#refuseNull('array')
+    return this.nullableArray(read, version) ?? this.#throwUnexpectedNull('array')
   }
 
   nullableArray<Item>(read: ReadItem<Item>, version: number): Item[] | null {
@@ -198,7 +198,7 @@ export class KafkaReader {
     return null
   }
 
-  #refuseNull(type: string): never {
+  #throwUnexpectedNull(type: string): never {
     throw this.#error(`null for a non-nullable ${type}`)
   }
 

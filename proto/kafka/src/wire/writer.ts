@@ -7,7 +7,7 @@ import { KafkaMessageError } from './message-error.ts'
 type WriteItem<Item> = (writer: KafkaWriter, version: number, item: Item) => void
 export type Pieces = Uint8Array | readonly Uint8Array[]
 
-const SIZE_START = 512
+const INITIAL_BYTES = 512
 /** Bytes fields up to this size are copied, because that is cheaper than a separate piece. */
 const COPIED_BYTES_MAX = 1024
 /** Kafka rejects longer strings, even where the encoding allows them. */
@@ -16,7 +16,7 @@ const STRING_BYTES_MAX = 0x7fff
 export class KafkaWriter {
   /** Whether lengths are compact and structures end with tagged fields; set by each message for its version. */
   isFlexible = false
-  #buffer: Buffer = Buffer.allocUnsafe(SIZE_START)
+  #buffer: Buffer = Buffer.allocUnsafe(INITIAL_BYTES)
   #position = 0
   /** The start of the part of the buffer that is not yet among the pieces. */
   #start = 0
@@ -31,7 +31,7 @@ export class KafkaWriter {
 
   /** @returns all that was written, in order. The writer must not be used afterwards. */
   finish(): Uint8Array[] {
-    this.#cut()
+    this.#flushToPieces()
     return this.#pieces
   }
 
@@ -40,30 +40,30 @@ export class KafkaWriter {
   }
 
   int8(value: number): void {
-    if ((value << 24) >> 24 !== value) refuseNumber(value, 'int8')
+    if ((value << 24) >> 24 !== value) throwInvalidNumber(value, 'int8')
     this.#byte(value)
   }
 
   int16(value: number): void {
-    if ((value << 16) >> 16 !== value) refuseNumber(value, 'int16')
+    if ((value << 16) >> 16 !== value) throwInvalidNumber(value, 'int16')
     const at = this.#reserve(2)
     this.#buffer.writeInt16BE(value, at)
   }
 
   uint16(value: number): void {
-    if ((value & 0xffff) !== value) refuseNumber(value, 'uint16')
+    if ((value & 0xffff) !== value) throwInvalidNumber(value, 'uint16')
     const at = this.#reserve(2)
     this.#buffer.writeUInt16BE(value, at)
   }
 
   int32(value: number): void {
-    if ((value | 0) !== value) refuseNumber(value, 'int32')
+    if ((value | 0) !== value) throwInvalidNumber(value, 'int32')
     const at = this.#reserve(4)
     this.#buffer.writeInt32BE(value, at)
   }
 
   uint32(value: number): void {
-    if (value >>> 0 !== value) refuseNumber(value, 'uint32')
+    if (value >>> 0 !== value) throwInvalidNumber(value, 'uint32')
     const at = this.#reserve(4)
     this.#buffer.writeUInt32BE(value, at)
   }
@@ -78,7 +78,7 @@ export class KafkaWriter {
     } else if (value === Number.NEGATIVE_INFINITY) {
       this.#buffer.writeBigInt64BE(-(2n ** 63n), at)
     } else {
-      refuseNumber(value, 'int64')
+      throwInvalidNumber(value, 'int64')
     }
   }
 
@@ -153,7 +153,7 @@ export class KafkaWriter {
       this.#copy(bytes)
       return
     }
-    this.#cut()
+    this.#flushToPieces()
     this.#pieces.push(bytes)
     this.#piecesLength += bytes.length
   }
@@ -181,7 +181,7 @@ export class KafkaWriter {
   }
 
   /** Moves the buffered bytes into the pieces. */
-  #cut(): void {
+  #flushToPieces(): void {
     if (this.#position === this.#start) return
     this.#pieces.push(this.#buffer.subarray(this.#start, this.#position))
     this.#piecesLength += this.#position - this.#start
@@ -215,6 +215,6 @@ export function refuseNull(structure: string, field: string, version: number): n
   throw new KafkaMessageError(`${field} of ${structure} cannot be null in version ${version}`)
 }
 
-function refuseNumber(value: number, type: string): never {
+function throwInvalidNumber(value: number, type: string): never {
   throw new KafkaMessageError(`${value} is not a valid ${type}`)
 }

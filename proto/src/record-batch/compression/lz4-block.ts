@@ -60,21 +60,21 @@ export function expandLz4Block(
   while (cursor.at < end) {
     const token = source[cursor.at++]!
     const literals = readLength(source, cursor, end, token >>> 4)
-    if (literals > end - cursor.at || literals > targetEnd - out) throw broken('literals run past the end', cursor.at)
+    if (literals > end - cursor.at || literals > targetEnd - out) throw lz4Error('literals run past the end', cursor.at)
     source.copy(target, out, cursor.at, cursor.at + literals)
     cursor.at += literals
     out += literals
     if (cursor.at === end) return out
-    if (end - cursor.at < 2) throw broken('match is cut short', cursor.at)
+    if (end - cursor.at < 2) throw lz4Error('match is cut short', cursor.at)
     const distance = source.readUInt16LE(cursor.at)
     cursor.at += 2
     const length = readLength(source, cursor, end, token & 15) + MIN_MATCH_BYTES
     if (distance === 0 || distance > out - historyStart || length > targetEnd - out) {
-      throw broken(`match of ${length} bytes from ${distance} back`, cursor.at)
+      throw lz4Error(`match of ${length} bytes from ${distance} back`, cursor.at)
     }
     for (const stop = out + length; out < stop; out++) target[out] = target[out - distance]!
   }
-  throw broken('block ends without literals', end)
+  throw lz4Error('block ends without literals', end)
 }
 
 /**
@@ -93,13 +93,13 @@ export function measureLz4Block(source: Buffer, start: number, end: number, capa
     out += literals
     if (cursor.at === end) return out
     // The distance, and a token with the last literals, must still follow.
-    const isLate = end - cursor.at < 3 + LAST_LITERAL_BYTES || out > capacityBytes - MATCH_SAFE_BYTES
+    const isTooCloseToEnd = end - cursor.at < 3 + LAST_LITERAL_BYTES || out > capacityBytes - MATCH_SAFE_BYTES
     cursor.at += 2
     out += readLength(source, cursor, end, token & 15) + MIN_MATCH_BYTES
-    if (isLate || out > capacityBytes - LAST_LITERAL_BYTES)
-      throw broken('match is too close to the end of its block', cursor.at)
+    if (isTooCloseToEnd || out > capacityBytes - LAST_LITERAL_BYTES)
+      throw lz4Error('match is too close to the end of its block', cursor.at)
   }
-  throw broken('block ends without literals', end)
+  throw lz4Error('block ends without literals', end)
 }
 
 function matchLength(source: Buffer, candidate: number, at: number): number {
@@ -138,13 +138,13 @@ function readLength(source: Buffer, cursor: { at: number }, end: number, nibble:
   if (nibble < 15) return nibble
   let length = 15
   for (;;) {
-    if (cursor.at >= end) throw broken('length is cut short', cursor.at)
+    if (cursor.at >= end) throw lz4Error('length is cut short', cursor.at)
     const byte = source[cursor.at++]!
     length += byte
     if (byte < 255) return length
   }
 }
 
-function broken(reason: string, position: number): CorruptMessageError {
+function lz4Error(reason: string, position: number): CorruptMessageError {
   return new CorruptMessageError(`lz4 ${reason}`, position)
 }

@@ -53,8 +53,8 @@ const SCRATCH_BYTES = 1024 * 1024
 export const jsLz4Codec: Lz4Codec = lz4CodecOf(CHUNK_BYTES_MAX, {
   compressSync: compressLz4Block,
   compress: async (chunk) => compressLz4Block(chunk),
-  expandSync: expandAlone,
-  expand: async (block, sizeMax) => expandAlone(block, sizeMax),
+  expandSync: expandIndependentBlock,
+  expand: async (block, sizeMax) => expandIndependentBlock(block, sizeMax),
 })
 
 /** Null where the native package is not installed. */
@@ -63,19 +63,19 @@ export const nativeLz4Codec: () => Lz4Codec | null = onFirstCall(() => {
   return native === null ? null : lz4CodecOf(LZ4_BLOCK_BYTES_MAX, nativeBlocks(native))
 })
 
-const generalCodec = (): Lz4Codec => nativeLz4Codec() ?? jsLz4Codec
+const nativeOrJsCodec = (): Lz4Codec => nativeLz4Codec() ?? jsLz4Codec
 
 /** Frames that WebAssembly cannot decompress fall back to the other implementations, which also report the errors. */
 export const lz4Codec: BlockCodec = {
-  compressSync: (input, level) => generalCodec().compressSync(input, level),
-  compress: (input, level) => generalCodec().compress(input, level),
+  compressSync: (input, level) => nativeOrJsCodec().compressSync(input, level),
+  compress: (input, level) => nativeOrJsCodec().compress(input, level),
   decompressSync(input, maxBytes) {
     const frame = parseLz4Frame(input)
-    return expandInWasm(input, maxBytes, frame) ?? generalCodec().decompressSync(input, maxBytes, frame)
+    return expandInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompressSync(input, maxBytes, frame)
   },
   async decompress(input, maxBytes) {
     const frame = parseLz4Frame(input)
-    return expandInWasm(input, maxBytes, frame) ?? generalCodec().decompress(input, maxBytes, frame)
+    return expandInWasm(input, maxBytes, frame) ?? nativeOrJsCodec().decompress(input, maxBytes, frame)
   },
 }
 
@@ -85,16 +85,16 @@ function expandInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer 
   return output === null ? null : checkLz4Content(output, frame)
 }
 
-/** @param wholeBytesMax sections up to this size are one block. */
-function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): Lz4Codec {
+/** @param singleBlockBytesMax sections up to this size are one block. */
+function lz4CodecOf(singleBlockBytesMax: number, raw: RawBlocks): Lz4Codec {
   const blocksOf = (input: Buffer): Buffer[] =>
-    input.length > 0 && input.length <= wholeBytesMax ? [input] : chunksOf(input)
+    input.length > 0 && input.length <= singleBlockBytesMax ? [input] : chunksOf(input)
   const compressSync = (input: Buffer): Buffer => {
     const chunks = blocksOf(input)
     return frameLz4Blocks(chunks, chunks.map(raw.compressSync))
   }
   const decompressSync = (input: Buffer, maxBytes: number, frame = parseLz4Frame(input)): Buffer => {
-    if (needsExactWalk(frame, maxBytes)) return checkLz4Content(expandLz4Frame(input, frame, maxBytes), frame)
+    if (needsSequentialDecode(frame, maxBytes)) return checkLz4Content(expandLz4Frame(input, frame, maxBytes), frame)
     try {
       const parts = frame.blocks.map((block) =>
         block.compressed ? raw.expandSync(bytesOf(input, block), block.sizeMax) : bytesOf(input, block),
@@ -113,7 +113,7 @@ function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): Lz4Codec {
       return frameLz4Blocks(chunks, await Promise.all(chunks.map(raw.compress)))
     },
     async decompress(input, maxBytes, frame = parseLz4Frame(input)) {
-      if (frame.outputBytesMax <= SYNC_EXPAND_BYTES_MAX || needsExactWalk(frame, maxBytes)) {
+      if (frame.outputBytesMax <= SYNC_EXPAND_BYTES_MAX || needsSequentialDecode(frame, maxBytes)) {
         return decompressSync(input, maxBytes, frame)
       }
       try {
@@ -132,7 +132,7 @@ function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): Lz4Codec {
  * Whether the blocks must be decompressed one after another. That is so if they are linked, and thus refer to earlier
  * blocks. It is also so if the output might exceed `maxBytes`, because only decompressing reveals its exact size.
  */
-function needsExactWalk(frame: Lz4Frame, maxBytes: number): boolean {
+function needsSequentialDecode(frame: Lz4Frame, maxBytes: number): boolean {
   return frame.linked || frame.outputBytesMax > maxBytes
 }
 
@@ -156,7 +156,7 @@ function withSize(block: Buffer, sizeMax: number, scratch?: Buffer): Buffer {
   return prefixed
 }
 
-function expandAlone(block: Buffer, sizeMax: number): Buffer {
+function expandIndependentBlock(block: Buffer, sizeMax: number): Buffer {
   const output = Buffer.allocUnsafe(sizeMax)
   return output.subarray(0, expandLz4Block(block, 0, block.length, output, 0, 0, sizeMax))
 }

@@ -61,24 +61,24 @@ export function frameLz4Blocks(chunks: readonly Buffer[], blocks: readonly Buffe
 
 /** Checks structure and checksums of header and blocks. Errors: CORRUPT_MESSAGE. */
 export function parseLz4Frame(input: Buffer): Lz4Frame {
-  if (input.length < 7 || input.readUInt32LE(0) !== FRAME_MAGIC) throw broken('frame has no magic', 0)
+  if (input.length < 7 || input.readUInt32LE(0) !== FRAME_MAGIC) throw lz4Error('frame has no magic', 0)
   const flags = input[4]!
   const descriptor = input[5]!
   const sizeCode = (descriptor >>> 4) & 7
-  if (flags >>> 6 !== 1 || flags & 0x03) throw broken(`frame flags are ${flags}`, 4)
-  if (descriptor & 0x8f || sizeCode < SIZE_CODE_MIN) throw broken(`block descriptor is ${descriptor}`, 5)
+  if (flags >>> 6 !== 1 || flags & 0x03) throw lz4Error(`frame flags are ${flags}`, 4)
+  if (descriptor & 0x8f || sizeCode < SIZE_CODE_MIN) throw lz4Error(`block descriptor is ${descriptor}`, 5)
   const hasContentSize = (flags & 0x08) !== 0
   const headerEnd = hasContentSize ? 15 : 7
-  if (input.length < headerEnd) throw broken('frame header is cut short', input.length)
+  if (input.length < headerEnd) throw lz4Error('frame header is cut short', input.length)
   if (((xxhash32(input, 4, headerEnd - 1) >>> 8) & 0xff) !== input[headerEnd - 1]) {
-    throw broken('header checksum does not match', headerEnd - 1)
+    throw lz4Error('header checksum does not match', headerEnd - 1)
   }
   const contentSizeBytes = hasContentSize ? input.readUInt32LE(6) + input.readUInt32LE(10) * 2 ** 32 : null
   const sizes = { blockBytesMax: blockBytesOf(sizeCode), contentSizeBytes }
   const { blocks, end, outputBytesMax } = parseBlocks(input, headerEnd, sizes, (flags & 0x10) !== 0)
   const hasContentChecksum = (flags & 0x04) !== 0
   const frameEnd = hasContentChecksum ? end + 4 : end
-  if (frameEnd !== input.length) throw broken(`frame ends at ${frameEnd} of ${input.length} bytes`, end)
+  if (frameEnd !== input.length) throw lz4Error(`frame ends at ${frameEnd} of ${input.length} bytes`, end)
   return {
     blocks,
     outputBytesMax,
@@ -98,7 +98,7 @@ export function expandLz4Frame(input: Buffer, frame: Lz4Frame, maxBytes: number)
     if (compressed) {
       to = expandLz4Block(input, start, end, output, to, frame.linked ? 0 : to, blockEnd)
     } else {
-      if (end - start > blockEnd - to) throw broken('records decompress beyond the limit', start)
+      if (end - start > blockEnd - to) throw lz4Error('records decompress beyond the limit', start)
       to += input.copy(output, to, start, end)
     }
   }
@@ -109,10 +109,10 @@ export function expandLz4Frame(input: Buffer, frame: Lz4Frame, maxBytes: number)
 export function checkLz4Content(output: Buffer, frame: Lz4Frame): Buffer {
   const { contentSizeBytes, contentChecksum } = frame
   if (contentSizeBytes !== null && contentSizeBytes !== output.length) {
-    throw broken(`frame holds ${output.length} bytes, not ${contentSizeBytes}`, 6)
+    throw lz4Error(`frame holds ${output.length} bytes, not ${contentSizeBytes}`, 6)
   }
   if (contentChecksum !== null && contentChecksum !== xxhash32(output, 0, output.length)) {
-    throw broken('content checksum does not match', 0)
+    throw lz4Error('content checksum does not match', 0)
   }
   return output
 }
@@ -128,7 +128,7 @@ function parseBlocks(
   let outputBytesMax = 0
   let at = headerEnd
   for (;;) {
-    if (input.length - at < 4) throw broken('frame has no end mark', at)
+    if (input.length - at < 4) throw lz4Error('frame has no end mark', at)
     const word = input.readUInt32LE(at)
     at += 4
     if (word === 0) return { blocks, end: at, outputBytesMax }
@@ -136,9 +136,9 @@ function parseBlocks(
     const length = compressed ? word : word - UNCOMPRESSED_BIT
     const end = at + length
     const next = checksummed ? end + 4 : end
-    if (length > blockBytesMax || next > input.length) throw broken(`block of ${length} bytes`, at - 4)
+    if (length > blockBytesMax || next > input.length) throw lz4Error(`block of ${length} bytes`, at - 4)
     if (checksummed && xxhash32(input, at, end) !== input.readUInt32LE(end)) {
-      throw broken('block checksum does not match', end)
+      throw lz4Error('block checksum does not match', end)
     }
     const sizeMax = compressed ? Math.min(expandedBytesMax, length * EXPANSION_MAX) : length
     blocks.push({ start: at, end, compressed, sizeMax })
@@ -173,6 +173,6 @@ function blockBytesOf(sizeCode: number): number {
   return 1 << (8 + 2 * sizeCode)
 }
 
-function broken(reason: string, position: number): CorruptMessageError {
+function lz4Error(reason: string, position: number): CorruptMessageError {
   return new CorruptMessageError(`lz4 ${reason}`, position)
 }

@@ -34,7 +34,7 @@ export interface KafkaTopic {
 
 const NO_LEADER = -1
 /** Partitions created per request. Kafka's controller rejects a request that creates 10,000. */
-const CREATED_COUNT_MAX = 5000
+const PARTITIONS_PER_REQUEST_MAX = 5000
 
 /** Each call opens a new connection, because brokers are killed and restarted during a run. */
 export class KafkaAdmin {
@@ -50,7 +50,7 @@ export class KafkaAdmin {
   /** Resolves when the cluster has `count` brokers; rejects after a minute. */
   async waitForBrokers(count: number): Promise<void> {
     await retried(async () => {
-      const { brokers } = await this.#with((admin) => admin.metadata({ topics: [], forceUpdate: true }))
+      const { brokers } = await this.#withAdmin((admin) => admin.metadata({ topics: [], forceUpdate: true }))
       if (brokers.size !== count) throw new Error(`Kafka has ${brokers.size} of ${count} brokers`)
     })
   }
@@ -58,12 +58,12 @@ export class KafkaAdmin {
   /** Resolves when every partition has a leader. */
   async createTopic({ name, partitionCount, replicationFactor, configs }: KafkaTopic): Promise<void> {
     const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }))
-    let count = Math.min(partitionCount, CREATED_COUNT_MAX)
+    let count = Math.min(partitionCount, PARTITIONS_PER_REQUEST_MAX)
     const topic = { topics: [name], partitions: count, replicas: replicationFactor, configs: settings }
-    await this.#with((admin) => admin.createTopics(topic))
+    await this.#withAdmin((admin) => admin.createTopics(topic))
     while (count < partitionCount) {
-      count = Math.min(partitionCount, count + CREATED_COUNT_MAX)
-      await this.#with((admin) => admin.createPartitions({ topics: [{ name, count }] }))
+      count = Math.min(partitionCount, count + PARTITIONS_PER_REQUEST_MAX)
+      await this.#withAdmin((admin) => admin.createPartitions({ topics: [{ name, count }] }))
     }
     await retried(async () => {
       const ledCount = (await this.#partitionsOf(name)).filter(({ leader }) => leader !== NO_LEADER).length
@@ -82,7 +82,7 @@ export class KafkaAdmin {
   }
 
   async deleteTopic(topic: string): Promise<void> {
-    await this.#with((admin) => admin.deleteTopics({ topics: [topic] }))
+    await this.#withAdmin((admin) => admin.deleteTopics({ topics: [topic] }))
   }
 
   async waitForReplicas(topic: string): Promise<void> {
@@ -94,11 +94,11 @@ export class KafkaAdmin {
   }
 
   async #partitionsOf(topic: string): Promise<readonly Partition[]> {
-    const { topics } = await this.#with((admin) => admin.metadata({ topics: [topic], forceUpdate: true }))
+    const { topics } = await this.#withAdmin((admin) => admin.metadata({ topics: [topic], forceUpdate: true }))
     return topics.get(topic)?.partitions ?? []
   }
 
-  async #with<Result>(use: (admin: Admin) => Promise<Result>): Promise<Result> {
+  async #withAdmin<Result>(use: (admin: Admin) => Promise<Result>): Promise<Result> {
     const library = await importCompetitorPackage<PlatformaticKafka>('@platformatic/kafka')
     const tls = this.#caPath === null ? {} : { tls: { ca: await readFile(this.#caPath) } }
     const bootstrapBrokers = this.#address.split(',')

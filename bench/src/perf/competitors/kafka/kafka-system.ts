@@ -39,7 +39,7 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
   const tls = usesTls(client) ? await writeTlsFiles(directory) : null
   // Applies to Kafka's internal topics too, where share groups store their acknowledgements.
   const flushes = isFsynced(options.durabilityClass) ? { 'log.flush.interval.messages': 1 } : {}
-  await format(directory, nodes, (node) => ({ ...nodeProperties(node, nodes, tls), ...flushes }))
+  await formatStorage(directory, nodes, (node) => ({ ...nodeProperties(node, nodes, tls), ...flushes }))
   const processOf = ({ dataDirectory, brokerPort }: KafkaNode) => ({
     command: 'java',
     args: javaArgs(directory, BROKER_FLAGS, 'kafka.Kafka', [`${dataDirectory}.properties`]),
@@ -73,7 +73,7 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
  * Writes each node's configuration and formats its data directory. Kafka's storage tool takes two seconds of CPU time
  * per run, so it formats only the first node. The other nodes get a copy with their own ids.
  */
-async function format(
+async function formatStorage(
   directory: string,
   nodes: readonly KafkaNode[],
   propertiesOf: (node: KafkaNode) => Readonly<Record<string, string | number>>,

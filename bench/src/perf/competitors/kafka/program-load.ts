@@ -14,7 +14,7 @@ import { LatencyHistogram, type LatencySummary } from '../../load/latency-histog
 import { type Measured, Meter } from '../../load/meter.ts'
 import { makePayloadPool } from '../../load/payload.ts'
 import type { SystemLoad } from '../../systems/system.ts'
-import { boundCommand } from '../bound-command.ts'
+import { killedWithParent } from '../bound-command.ts'
 import { type ClientProgram, programCommand } from './client-programs.ts'
 
 export interface ProgramLoadOptions {
@@ -67,7 +67,7 @@ export async function runProgramLoad(
   const args = { ...loadArguments(load), values, latencies: prefix, ...target, ...settings }
   const { command, env } = await programCommand(program, programName)
   const [file, ...rest] = [...command, ...Object.entries(args).map(([name, value]) => `${name}=${value}`)]
-  const child = spawn(...boundCommand(file!, rest), {
+  const child = spawn(...killedWithParent(file!, rest), {
     stdio: ['pipe', 'pipe', 'inherit'],
     env: { ...process.env, ...env },
     ...(signal && { signal }),

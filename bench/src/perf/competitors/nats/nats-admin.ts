@@ -21,16 +21,16 @@ interface StreamCluster {
 /** Each call opens a new connection, because servers are killed and restarted during a run. */
 export class NatsAdmin {
   readonly #address: string
-  readonly #copyCount: number
+  readonly #replicaCount: number
 
-  constructor(address: string, copyCount: number) {
+  constructor(address: string, replicaCount: number) {
     this.#address = address
-    this.#copyCount = copyCount
+    this.#replicaCount = replicaCount
   }
 
   async createTopic({ name, partitionCount }: SystemTopic): Promise<void> {
-    const common = { storage: 'file', num_replicas: this.#copyCount }
-    await this.#with(async ({ streams }) => {
+    const common = { storage: 'file', num_replicas: this.#replicaCount }
+    await this.#withManager(async ({ streams }) => {
       for (let partition = 0; partition < partitionCount; partition++) {
         const stream = { name: streamOf(name, partition), subjects: [subjectOf(name, partition)], ...common }
         // A cluster refuses streams until it has elected a meta leader.
@@ -54,15 +54,16 @@ export class NatsAdmin {
       const { replicas = [] } = await this.#clusterOf(topic)
       const liveCount = replicas.filter(({ current, offline }) => current && offline !== true).length
       // The leader is not in `replicas`.
-      if (liveCount < this.#copyCount - 1) throw new Error(`${topic} has ${1 + liveCount} of ${this.#copyCount} copies`)
+      if (liveCount < this.#replicaCount - 1)
+        throw new Error(`${topic} has ${1 + liveCount} of ${this.#replicaCount} copies`)
     })
   }
 
   async #clusterOf(topic: string): Promise<StreamCluster> {
-    return (await this.#with(({ streams }) => streams.info(streamOf(topic, 0)))).cluster ?? {}
+    return (await this.#withManager(({ streams }) => streams.info(streamOf(topic, 0)))).cluster ?? {}
   }
 
-  async #with<Result>(use: (manager: StreamManager) => Promise<Result>): Promise<Result> {
+  async #withManager<Result>(use: (manager: StreamManager) => Promise<Result>): Promise<Result> {
     const transport = await importCompetitorPackage<{ connect(options: object): Promise<{ close(): Promise<void> }> }>(
       '@nats-io/transport-node',
     )

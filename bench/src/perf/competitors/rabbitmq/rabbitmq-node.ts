@@ -28,26 +28,26 @@ export async function prepareRabbitmqNode(
   { scriptsDirectory, directory, epmdPort }: RabbitmqNodeOptions,
 ): Promise<ServerOptions> {
   const [nodeName = ''] = node.name.split('@')
-  const own = join(directory, nodeName)
-  await mkdir(own)
-  await writeFile(join(own, 'rabbitmq.conf'), renderRabbitmqConfig(node, cluster))
-  await writeFile(join(own, 'plugins'), '[].\n')
+  const nodeDirectory = join(directory, nodeName)
+  await mkdir(nodeDirectory)
+  await writeFile(join(nodeDirectory, 'rabbitmq.conf'), renderRabbitmqConfig(node, cluster))
+  await writeFile(join(nodeDirectory, 'plugins'), '[].\n')
   const env = {
     HOME: directory,
     ERL_EPMD_PORT: String(epmdPort),
     RABBITMQ_NODENAME: node.name,
     RABBITMQ_DIST_PORT: String(node.distributionPort),
-    RABBITMQ_CONF_ENV_FILE: join(own, 'none'),
-    RABBITMQ_CONFIG_FILE: join(own, 'rabbitmq.conf'),
-    RABBITMQ_ENABLED_PLUGINS_FILE: join(own, 'plugins'),
-    RABBITMQ_MNESIA_BASE: join(own, 'data'),
-    RABBITMQ_LOG_BASE: own,
+    RABBITMQ_CONF_ENV_FILE: join(nodeDirectory, 'none'),
+    RABBITMQ_CONFIG_FILE: join(nodeDirectory, 'rabbitmq.conf'),
+    RABBITMQ_ENABLED_PLUGINS_FILE: join(nodeDirectory, 'plugins'),
+    RABBITMQ_MNESIA_BASE: join(nodeDirectory, 'data'),
+    RABBITMQ_LOG_BASE: nodeDirectory,
     RABBITMQ_LOGS: '-',
     // Makes the script replace itself by the server, so that signals arrive.
     RUNNING_UNDER_SYSTEMD: 'true',
   }
   const command = join(scriptsDirectory, 'rabbitmq-server')
-  return { command, args: [], directory, env, logPath: `${own}.log`, port: node.amqpPort }
+  return { command, args: [], directory, env, logPath: `${nodeDirectory}.log`, port: node.amqpPort }
 }
 
 /** Defaults, except for addresses and members of the cluster. */

@@ -47,8 +47,8 @@ async function startRedis(
     'auto-aof-rewrite-percentage': 0,
     save: '',
   }
-  const own = { port, bind: '127.0.0.1', dir: directory, ...settings }
-  const args = Object.entries(own).flatMap(([name, value]) => [`--${name}`, String(value)])
+  const serverSettings = { port, bind: '127.0.0.1', dir: directory, ...settings }
+  const args = Object.entries(serverSettings).flatMap(([name, value]) => [`--${name}`, String(value)])
   await servers.start({ [SERVER]: { command: SERVER, args, directory, logPath: join(directory, 'redis.log'), port } })
   // A stream is created by its first record.
   return { address: `127.0.0.1:${port}`, settings, createTopic: async () => {} }

@@ -51,7 +51,7 @@ const EXAMPLES_MAX = 5
 export class GroupChecker {
   readonly #sessionTimeoutMs: number
   readonly #stuckMs: number
-  readonly #tracks = new Map<string, OwnershipTracker>()
+  readonly #trackers = new Map<string, OwnershipTracker>()
   readonly #counts = new RecordCounts()
   readonly #violations = new Map<GroupViolationKind, { count: number; examples: string[] }>()
   readonly #processes = new Map<string, { readonly at: number; readonly what: ProcessChange }[]>()
@@ -94,11 +94,11 @@ export class GroupChecker {
         this.#counts.processed(event.partition, event.offset)
         if (event.isLate === true) this.#lateCount++
     }
-    this.#track(source).add(event)
+    this.#trackerOf(source).add(event)
   }
 
   finish(): GroupVerdict {
-    const ownerships = [...this.#tracks.values()].flatMap(({ all }) => all)
+    const ownerships = [...this.#trackers.values()].flatMap(({ all }) => all)
     for (const ownership of ownerships) {
       closeOwnership(ownership, this.#endOf(ownership.source))
       this.#checkProgress(ownership)
@@ -130,11 +130,11 @@ export class GroupChecker {
     }
   }
 
-  #track(source: string): OwnershipTracker {
-    let track = this.#tracks.get(source)
+  #trackerOf(source: string): OwnershipTracker {
+    let track = this.#trackers.get(source)
     if (track === undefined) {
       track = new OwnershipTracker(source, (kind: MemberViolation, text) => this.#violate(kind, text))
-      this.#tracks.set(source, track)
+      this.#trackers.set(source, track)
     }
     return track
   }
@@ -163,20 +163,26 @@ export class GroupChecker {
 
   #checkSuccession(owners: readonly Ownership[]): void {
     /** The highest committed offset so far, and the member that committed it. */
-    let floor = 0
-    let by = ''
+    let highestCommitted = 0
+    let committedBy = ''
     owners.forEach((owner, index) => {
       const { partition, source, sinceMs, firstProcessed, firstCommitted, lastCommitted } = owner
       const name = `partition ${partition}, ${source} since ${sinceMs}`
-      if (firstProcessed !== null && firstProcessed < floor) {
-        this.#violate('committed-again', `${name}: processed ${firstProcessed}, but ${by} had committed ${floor}`)
+      if (firstProcessed !== null && firstProcessed < highestCommitted) {
+        this.#violate(
+          'committed-again',
+          `${name}: processed ${firstProcessed}, but ${committedBy} had committed ${highestCommitted}`,
+        )
       }
-      if (firstCommitted !== null && firstCommitted < floor) {
-        this.#violate('commit-went-back', `${name}: committed ${firstCommitted}, but ${by} had committed ${floor}`)
+      if (firstCommitted !== null && firstCommitted < highestCommitted) {
+        this.#violate(
+          'commit-went-back',
+          `${name}: committed ${firstCommitted}, but ${committedBy} had committed ${highestCommitted}`,
+        )
       }
-      if (lastCommitted !== null && lastCommitted > floor) {
-        floor = lastCommitted
-        by = source
+      if (lastCommitted !== null && lastCommitted > highestCommitted) {
+        highestCommitted = lastCommitted
+        committedBy = source
       }
       const previous = owners[index - 1]
       if (previous === undefined) return

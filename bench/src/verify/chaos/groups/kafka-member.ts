@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { boundCommand } from '../../../perf/competitors/bound-command.ts'
+import { killedWithParent } from '../../../perf/competitors/bound-command.ts'
 import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
 import type { GroupMemberJob, RunningClient } from '../workload/job.ts'
 
@@ -29,7 +29,7 @@ export async function kafkaMember(job: GroupMemberJob, program: ClientProgram): 
   const [file, ...rest] = [...command, ...args]
   mkdirSync(dirname(historyPath), { recursive: true })
   const history = openSync(historyPath, 'w')
-  const child = spawn(...boundCommand(file!, rest), {
+  const child = spawn(...killedWithParent(file!, rest), {
     stdio: ['pipe', history, 'inherit'],
     env: { ...process.env, ...env },
   })

@@ -14,17 +14,17 @@ import type {
 } from '../workload/job.ts'
 import type { ProcessChange } from './group-event.ts'
 
-type OwnFields = 'historyPath' | 'startCount'
+type PerProcessFields = 'historyPath' | 'startCount'
 
 export interface GroupMemberOptions {
   /** Directory for the history of each of the member's processes, and one log. */
   readonly directory: string
   readonly job:
-    | Omit<GroupMemberJob, OwnFields>
-    | Omit<QueueWorkerJob, OwnFields>
-    | Omit<SendTransactionsJob, OwnFields>
-    | Omit<CopyRecordsJob, OwnFields>
-    | Omit<ServeOrdersJob, OwnFields>
+    | Omit<GroupMemberJob, PerProcessFields>
+    | Omit<QueueWorkerJob, PerProcessFields>
+    | Omit<SendTransactionsJob, PerProcessFields>
+    | Omit<CopyRecordsJob, PerProcessFields>
+    | Omit<ServeOrdersJob, PerProcessFields>
   readonly history: {
     append(event: { readonly kind: 'process'; readonly source: string; readonly what: ProcessChange }): unknown
   }

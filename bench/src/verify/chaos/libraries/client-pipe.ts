@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { boundCommand } from '../../../perf/competitors/bound-command.ts'
+import { killedWithParent } from '../../../perf/competitors/bound-command.ts'
 import type { ProgramCommand } from '../../../perf/competitors/kafka/client-programs.ts'
 
 export class ClientPipe {
@@ -13,7 +13,7 @@ export class ClientPipe {
 
   constructor({ command, env }: ProgramCommand, args: readonly string[]) {
     const [file, ...rest] = [...command, ...args]
-    const child = spawn(...boundCommand(file!, rest), {
+    const child = spawn(...killedWithParent(file!, rest), {
       stdio: ['pipe', 'pipe', 'inherit'],
       env: { ...process.env, ...env },
     })

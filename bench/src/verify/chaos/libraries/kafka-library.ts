@@ -91,7 +91,7 @@ class PipedReader implements Reader {
   readonly #pipe: ClientPipe
   readonly #signal: AbortSignal
   /** Partitions with a seek since the last poll. Records fetched before the seek are discarded. */
-  readonly #moved = new Set<string>()
+  readonly #seekedPartitions = new Set<string>()
 
   constructor(
     command: ProgramCommand,
@@ -127,7 +127,7 @@ class PipedReader implements Reader {
       }
       if (batch !== null && this.#isWanted(batch)) yield batch
       batch = null
-      this.#moved.clear()
+      this.#seekedPartitions.clear()
       if (this.#signal.aborted) return
       this.#pipe.sendCommand('poll')
     }
@@ -135,7 +135,7 @@ class PipedReader implements Reader {
   }
 
   async seek({ topic, partition }: TopicPartition, offset: number): Promise<void> {
-    this.#moved.add(`${topic}/${partition}`)
+    this.#seekedPartitions.add(`${topic}/${partition}`)
     this.#pipe.sendCommand('seek', topic, partition, offset)
   }
 
@@ -144,7 +144,7 @@ class PipedReader implements Reader {
   }
 
   #isWanted({ topic, partition }: TopicPartition): boolean {
-    return !this.#moved.has(`${topic}/${partition}`)
+    return !this.#seekedPartitions.has(`${topic}/${partition}`)
   }
 }
 

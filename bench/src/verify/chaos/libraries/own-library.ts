@@ -20,7 +20,7 @@ const FATAL_FAILURES: ReadonlySet<string> = new Set(['CLIENT_CLOSED', 'INVALID_P
 
 export const ownLibrary: ClientLibrary = {
   toleratesFailures: true,
-  openSender: (options) => new OwnSender(options),
+  openSender: (options) => new StratalogSender(options),
   openReader: async ({ bootstrap, clientId, partitions, signal }) => {
     const consumer = createConsumer(
       { bootstrap, clientId, requestTimeoutMs: REQUEST_TIMEOUT_MS },
@@ -40,7 +40,7 @@ export const ownLibrary: ClientLibrary = {
   },
 }
 
-class OwnSender implements Sender {
+class StratalogSender implements Sender {
   readonly #producer: Producer
 
   constructor({ bootstrap, clientId, acks, deliveryTimeoutMs }: SenderOptions) {

@@ -75,7 +75,7 @@ const CLOCK_TOLERANCE_MS = 5
 
 export class QueueChecker {
   readonly #limits: QueueLimits
-  readonly #tracks = new Map<number, JobState>()
+  readonly #jobs = new Map<number, JobState>()
   readonly #pauses = new Map<string, Span[]>()
   readonly #exits = new Map<string, number>()
   readonly #faultSpans: Span[] = []
@@ -90,15 +90,15 @@ export class QueueChecker {
     const { at } = event
     switch (event.kind) {
       case 'put':
-        Object.assign(this.#track(event.job), { putMs: at, delayMs: event.delayMs })
+        Object.assign(this.#stateOf(event.job), { putMs: at, delayMs: event.delayMs })
         break
       case 'stored':
-        this.#track(event.job).storedMs = at
+        this.#stateOf(event.job).storedMs = at
         break
       case 'begun': {
         const { job, id, attempt, serial } = event
         const open = { endingMs: Number.POSITIVE_INFINITY, finishedMs: null, isRefused: false, how: null }
-        this.#track(job).deliveries.push({ job, id, attempt, serial, source, begunMs: at, ...open })
+        this.#stateOf(job).deliveries.push({ job, id, attempt, serial, source, begunMs: at, ...open })
         break
       }
       case 'ending':
@@ -107,7 +107,7 @@ export class QueueChecker {
         this.#updateDelivery(source, event)
         break
       case 'dead':
-        this.#track(event.job).dead.push(event)
+        this.#stateOf(event.job).dead.push(event)
         break
       case 'calm':
         for (const span of this.#faultSpans) span.toMs = Math.min(span.toMs, at)
@@ -125,18 +125,18 @@ export class QueueChecker {
   finish(): QueueVerdict {
     const waitsMs: number[] = []
     let [storedCount, deadCount, repeatedDeadCount, deliveryCount, repeatedCount] = [0, 0, 0, 0, 0]
-    for (const [job, track] of this.#tracks) {
-      track.deliveries.sort((a, b) => a.begunMs - b.begunMs)
-      this.#checkEnd(job, track)
-      this.#checkDeliveries(job, track)
-      const waitMs = job < FIRST_PROBE ? null : this.#waitMs(track)
+    for (const [job, jobState] of this.#jobs) {
+      jobState.deliveries.sort((a, b) => a.begunMs - b.begunMs)
+      this.#checkEnd(job, jobState)
+      this.#checkDeliveries(job, jobState)
+      const waitMs = job < FIRST_PROBE ? null : this.#waitMs(jobState)
       if (waitMs !== null) waitsMs.push(waitMs)
       if (waitMs !== null && waitMs > this.#limits.waitMsMax) this.#violated('late', `job ${job} after ${waitMs} ms`)
-      if (track.storedMs !== null) storedCount++
-      if (track.dead.length > 0) deadCount++
-      repeatedDeadCount += Math.max(0, track.dead.length - 1)
-      deliveryCount += track.deliveries.length
-      if (track.deliveries.filter(({ how }) => how === 'done').length > 1) repeatedCount++
+      if (jobState.storedMs !== null) storedCount++
+      if (jobState.dead.length > 0) deadCount++
+      repeatedDeadCount += Math.max(0, jobState.dead.length - 1)
+      deliveryCount += jobState.deliveries.length
+      if (jobState.deliveries.filter(({ how }) => how === 'done').length > 1) repeatedCount++
     }
     const violations = [...this.#violations].map(([kind, found]) => ({ kind, ...found }))
     const counts = { storedCount, deadCount, repeatedDeadCount, deliveryCount, repeatedCount }
@@ -145,7 +145,7 @@ export class QueueChecker {
 
   #updateDelivery(source: string, event: Extract<QueueEvent, { readonly kind: 'ending' | 'ended' | 'lost' }>): void {
     const { job, serial, at } = event
-    const delivery = this.#track(job).deliveries.findLast((each) => each.source === source && each.serial === serial)
+    const delivery = this.#stateOf(job).deliveries.findLast((each) => each.source === source && each.serial === serial)
     if (delivery === undefined) return
     delivery.endingMs = Math.min(delivery.endingMs, at)
     if (event.kind === 'ending') delivery.how = event.how
@@ -213,12 +213,12 @@ export class QueueChecker {
     return this.#faultSpans.some((span) => span.fromMs < toMs && span.toMs > fromMs)
   }
 
-  #track(job: number): JobState {
-    const known = this.#tracks.get(job)
+  #stateOf(job: number): JobState {
+    const known = this.#jobs.get(job)
     if (known !== undefined) return known
-    const track = { putMs: 0, delayMs: 0, storedMs: null, deliveries: [], dead: [] }
-    this.#tracks.set(job, track)
-    return track
+    const jobState = { putMs: 0, delayMs: 0, storedMs: null, deliveries: [], dead: [] }
+    this.#jobs.set(job, jobState)
+    return jobState
   }
 
   #violated(kind: QueueViolationKind, example: string): void {

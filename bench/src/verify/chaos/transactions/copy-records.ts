@@ -19,7 +19,7 @@ const STALL_TIMEOUT_MS = 3000
 const REQUEST_TIMEOUT_MS = 10_000
 
 export function copyRecords(job: CopyRecordsJob): RunningClient {
-  const member = new OwnMember(job)
+  const member = new StratalogCopier(job)
   const ended = member.run()
   return {
     ended,
@@ -32,7 +32,7 @@ export function copyRecords(job: CopyRecordsJob): RunningClient {
   }
 }
 
-class OwnMember {
+class StratalogCopier {
   readonly copier: BatchCopier<Transaction>
   readonly pause = new CommitPause()
   readonly #job: CopyRecordsJob

@@ -7,7 +7,7 @@ import { type ClientProgram, programCommand } from '../../../perf/competitors/ka
 import type { SentRecord, TopicPartition } from '../libraries/client-library.ts'
 import { ClientPipe } from '../libraries/client-pipe.ts'
 import { PolledBatch, recordOf } from '../libraries/polled-batch.ts'
-import { OutcomeGivenUp, type SendingTransaction, type TransactionSource } from './transaction-lane.ts'
+import { type SendingTransaction, type TransactionSource, UnknownOutcomeError } from './transaction-lane.ts'
 
 const REQUEST_TIMEOUT_MS = 10_000
 
@@ -73,7 +73,7 @@ export class ProgramTransactions {
           throw error
         }
         const [outcome, reason] = await this.#end('commit', lane)
-        if (outcome === 'unknown') throw new OutcomeGivenUp(reason)
+        if (outcome === 'unknown') throw new UnknownOutcomeError(reason)
         if (outcome === 'failed') throw new StratalogError('TRANSACTION_ABORTED', reason)
       },
     }

@@ -54,8 +54,8 @@ export interface TransactionReport extends FaultRunReport {
   readonly faults: readonly FaultGaps[]
 }
 
-type OwnFields = 'bootstrap' | 'historyPath' | 'startCount' | 'name' | 'client' | 'partitions'
-type ClientSpec = Omit<SendTransactionsJob, OwnFields> | Omit<CopyRecordsJob, OwnFields>
+type GeneratedFields = 'bootstrap' | 'historyPath' | 'startCount' | 'name' | 'client' | 'partitions'
+type ClientSpec = Omit<SendTransactionsJob, GeneratedFields> | Omit<CopyRecordsJob, GeneratedFields>
 
 const TOPICS = ['alpha', 'beta'] as const
 const PARTITION_COUNT = 3

@@ -32,7 +32,7 @@ const LARGE = { chance: 0.01, failChance: 0.5, valueCount: 40, valueBytes: 32 * 
 export async function sendTransactions(job: SendTransactionsJob): Promise<RunningClient> {
   const { historyPath, client, startCount, laneCount } = job
   const history = new HistoryFile(historyPath, 0)
-  const transactions = job.library === 'stratalog' ? ownClient(job) : await programClient(job, job.library)
+  const transactions = job.library === 'stratalog' ? stratalogClient(job) : await programClient(job, job.library)
   const pause = new CommitPause()
   const stopping = new AbortController()
   const { signal } = stopping
@@ -65,7 +65,7 @@ interface TransactionsClient {
 }
 
 /** All lanes share a producer. */
-function ownClient({ bootstrap, name: clientId, deliveryTimeoutMs }: SendTransactionsJob): TransactionsClient {
+function stratalogClient({ bootstrap, name: clientId, deliveryTimeoutMs }: SendTransactionsJob): TransactionsClient {
   const requestTimeoutMs = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs)
   const producer = createProducer(
     { bootstrap, clientId },

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { StratalogError, TransactionOutcomeError } from '@stratalog/producer'
 import type { HistoryEvent } from '../../history/index.ts'
 import { HistoryFile, readHistory } from '../workload/history-file.ts'
-import { laneNumber, OutcomeGivenUp, type SendingTransaction, TransactionLane } from './transaction-lane.ts'
+import { laneNumber, type SendingTransaction, TransactionLane, UnknownOutcomeError } from './transaction-lane.ts'
 
 const PLACE = { number: 4, topic: 'alpha', partition: 1 }
 const NAME = laneNumber(3, 2, 1)
@@ -65,7 +65,7 @@ test('a lane records the sends, commit request and outcome of each transaction',
       throw new StratalogError('TRANSACTION_OUTCOME_UNKNOWN')
     }),
     () => {
-      throw new OutcomeGivenUp('TimeoutException')
+      throw new UnknownOutcomeError('TimeoutException')
     },
   ])
   const sent = (transaction: number): unknown[] => [

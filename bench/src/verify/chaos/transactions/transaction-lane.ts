@@ -27,15 +27,15 @@ export interface SendingTransaction {
 
 /**
  * A producer of any library. `transaction` throws the errors of `work`, a StratalogError if nothing was committed, and
- * TransactionOutcomeError or OutcomeGivenUp if the outcome is unknown.
+ * TransactionOutcomeError or UnknownOutcomeError if the outcome is unknown.
  */
 export interface TransactionSource<Tx extends SendingTransaction> {
   transaction(work: (tx: Tx) => Promise<void>): Promise<void>
 }
 
 /** The client cannot determine the outcome of a transaction, now or later. */
-export class OutcomeGivenUp extends Error {
-  override readonly name = 'OutcomeGivenUp'
+export class UnknownOutcomeError extends Error {
+  override readonly name = 'UnknownOutcomeError'
 }
 
 export interface LaneOptions<Tx extends SendingTransaction> {
@@ -75,9 +75,9 @@ export class TransactionLane<Tx extends SendingTransaction> {
     try {
       let ended = (): void => {}
       await producer.transaction(async (tx) => {
-        const own = new LaneTransaction(tx, name, history, this.#sequences)
-        await work(own)
-        const { reads, group } = own
+        const laneTransaction = new LaneTransaction(tx, name, history, this.#sequences)
+        await work(laneTransaction)
+        const { reads, group } = laneTransaction
         history.append({ kind: 'commit', ...name, reads, group })
         ended = pause?.begin() ?? ended
       })
@@ -86,7 +86,7 @@ export class TransactionLane<Tx extends SendingTransaction> {
       return 'ok'
     } catch (error) {
       if (error instanceof TransactionOutcomeError) return await this.#queryOutcome(name, error)
-      if (error instanceof OutcomeGivenUp) {
+      if (error instanceof UnknownOutcomeError) {
         history.append({ kind: 'ended', ...name, outcome: 'unknown', error: error.message })
         return 'unknown'
       }

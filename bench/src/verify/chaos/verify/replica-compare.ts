@@ -42,7 +42,9 @@ export async function compareReplicas(
   while (offset < highWatermark) {
     const batch = await next(first.batches)
     if (typeof batch === 'string' || batch.baseOffset !== offset) {
-      problems.push(`${first.directory} has no batch at offset ${offset} (high watermark ${highWatermark}): ${describe(batch)}`)
+      problems.push(
+        `${first.directory} has no batch at offset ${offset} (high watermark ${highWatermark}): ${describe(batch)}`,
+      )
       break
     }
     for (const { brokerId, directory, batches } of others) {

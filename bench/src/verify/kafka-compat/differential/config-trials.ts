@@ -6,7 +6,7 @@ import type { Choices, Step, Trial } from './trial.ts'
 
 export const RESOURCE_TYPES = { topic: 2, broker: 4, group: 32 } as const
 /** The sources of DescribeConfigs that mean "set for this topic" and "set for this group". */
-const OWN_SOURCES = [1, 8]
+const OVERRIDE_SOURCES = [1, 8]
 const OPERATIONS = { set: 0, delete: 1, append: 2, subtract: 3 } as const
 
 export function topicConfigTrial(known: readonly KnownSetting[]): Trial {
@@ -81,8 +81,8 @@ function readBack(resource: Resource): Step {
       await passBarrier(target)
       const resources = [{ ...resource, configurationKeys: null }]
       const [result] = (await target.connection.call(DescribeConfigs, 4, { resources })).results
-      const own = (result?.configs ?? []).filter(({ configSource }) => OWN_SOURCES.includes(configSource))
-      return [result?.errorCode, ...own.map(({ name, value }) => `${name}=${value}`).sort()]
+      const overrides = (result?.configs ?? []).filter(({ configSource }) => OVERRIDE_SOURCES.includes(configSource))
+      return [result?.errorCode, ...overrides.map(({ name, value }) => `${name}=${value}`).sort()]
     },
   }
 }

@@ -35,12 +35,12 @@ function isRejection(outcome: unknown): boolean {
   return outcome === INVALID_CONFIG || outcome === INVALID_REQUEST
 }
 
-function acceptedOnlyHere(type: keyof typeof RESOURCE_TYPES, name: RegExp): KnownDifference['matches'] {
+function acceptedOnlyByStratalog(type: keyof typeof RESOURCE_TYPES, name: RegExp): KnownDifference['matches'] {
   return ({ step, kafka, stratalog }) =>
     isRejection(kafka) && stratalog === 0 && settingsOf(step, type).some((setting) => name.test(setting.name))
 }
 
-function brokerSettingRejectedOnlyHere(isSelected: (setting: Setting) => boolean): KnownDifference['matches'] {
+function brokerSettingRejectedOnlyByStratalog(isSelected: (setting: Setting) => boolean): KnownDifference['matches'] {
   return ({ step, kafka, stratalog }) =>
     kafka === 0 && isRejection(stratalog) && settingsOf(step, 'broker').some(isSelected)
 }
@@ -56,8 +56,8 @@ function isAfterDeleteRecords({ step, earlier }: Difference): boolean {
  * some requests see it.
  */
 function isAfterRejectedFirstCommit({ step, earlier, kafka, stratalog }: Difference): boolean {
-  const isMissingOnlyHere = [stratalog].flat()[0] === GROUP_ID_NOT_FOUND && [kafka].flat()[0] === 0
-  return isMissingOnlyHere && step.api !== 'OffsetCommit' && earlier.some(hasOversizedMetadata)
+  const isMissingOnlyInStratalog = [stratalog].flat()[0] === GROUP_ID_NOT_FOUND && [kafka].flat()[0] === 0
+  return isMissingOnlyInStratalog && step.api !== 'OffsetCommit' && earlier.some(hasOversizedMetadata)
 }
 
 function hasOversizedMetadata({ input }: Step): boolean {
@@ -70,28 +70,30 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   { row: 'a first commit whose partitions are all rejected', matches: isAfterRejectedFirstCommit },
   {
     row: 'accepted although there is no tiered storage',
-    matches: acceptedOnlyHere('topic', /^remote\.storage\.enable$/),
+    matches: acceptedOnlyByStratalog('topic', /^remote\.storage\.enable$/),
   },
   {
     row: 'session timeouts and heartbeat intervals of groups have wider ranges',
-    matches: acceptedOnlyHere(
+    matches: acceptedOnlyByStratalog(
       'group',
       /^(consumer|share)\.(session\.timeout|heartbeat\.interval|record\.lock\.duration)\.ms$/,
     ),
   },
   {
     row: 'unknown names are rejected',
-    matches: brokerSettingRejectedOnlyHere(({ name }) => name === 'no.such.setting' || !/[a-z]/.test(name)),
+    matches: brokerSettingRejectedOnlyByStratalog(({ name }) => name === 'no.such.setting' || !/[a-z]/.test(name)),
   },
   {
     row: 'cannot be changed through the Kafka protocol',
-    matches: brokerSettingRejectedOnlyHere(({ name }) => /^(ssl|sasl|listeners?|principal|advertised)\b/.test(name)),
+    matches: brokerSettingRejectedOnlyByStratalog(({ name }) =>
+      /^(ssl|sasl|listeners?|principal|advertised)\b/.test(name),
+    ),
   },
   {
     row: 'values that cannot take effect are rejected',
-    matches: brokerSettingRejectedOnlyHere(
+    matches: brokerSettingRejectedOnlyByStratalog(
       ({ name, value }) => /^(max\.connections|log\.)/.test(name) && Number(value) <= 0,
     ),
   },
-  { row: 'checked by type and range only', matches: acceptedOnlyHere('broker', /./) },
+  { row: 'checked by type and range only', matches: acceptedOnlyByStratalog('broker', /./) },
 ]

@@ -12,7 +12,7 @@ export interface MysqlServer extends AsyncDisposable {
   query(sql: string): Promise<string[]>
 }
 
-const SMALL = ['--innodb-buffer-pool-size=32M', '--innodb-redo-log-capacity=8M', '--performance-schema=OFF']
+const LOW_MEMORY_FLAGS = ['--innodb-buffer-pool-size=32M', '--innodb-redo-log-capacity=8M', '--performance-schema=OFF']
 
 /** Returns the reason why {@link startMysql} cannot work on this machine, or null if it can. */
 export async function missingMysql(): Promise<string | null> {
@@ -30,7 +30,7 @@ export async function startMysql(directory: string): Promise<MysqlServer> {
   const [port = 0] = await freePorts(1)
   const socket = `--socket=${join(directory, 'mysql.sock')}`
   const files = [`--datadir=${join(directory, 'mysql')}`, `--tmpdir=${directory}`, socket]
-  const mysqld = ['mysqld', '--no-defaults', `--user=${userInfo().username}`, ...files, ...SMALL]
+  const mysqld = ['mysqld', '--no-defaults', `--user=${userInfo().username}`, ...files, ...LOW_MEMORY_FLAGS]
   await outputOf([...mysqld, '--initialize-insecure'])
   const network = ['--bind-address=127.0.0.1', `--port=${port}`, '--mysqlx=OFF']
   const server = new BackgroundProgram([...mysqld, ...network, '--server-id=1', '--log-bin=binlog'])

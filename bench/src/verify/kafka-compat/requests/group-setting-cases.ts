@@ -24,9 +24,11 @@ async function describe({ connection }: RequestTarget, resourceName: string) {
   return (await connection.call(DescribeConfigs, 4, { resources })).results[0]
 }
 
-async function ownSettings(target: RequestTarget, groupId: string): Promise<Record<string, string | null>> {
-  const own = (await describe(target, groupId))?.configs.filter(({ configSource }) => configSource === GROUP_SOURCE)
-  return Object.fromEntries(own?.map(({ name, value }) => [name, value]) ?? [])
+async function overriddenSettings(target: RequestTarget, groupId: string): Promise<Record<string, string | null>> {
+  const overrides = (await describe(target, groupId))?.configs.filter(
+    ({ configSource }) => configSource === GROUP_SOURCE,
+  )
+  return Object.fromEntries(overrides?.map(({ name, value }) => [name, value]) ?? [])
 }
 
 /** Creates a case that applies each list of changes to a separate group. */
@@ -37,7 +39,7 @@ function changesCase(name: string, lists: readonly (readonly Change[])[], differ
     await sleep(APPLY_MS)
     const outcomes: Record<string, unknown> = {}
     for (const [index, changes] of lists.entries()) {
-      outcomes[JSON.stringify(changes)] = [codes[index], await ownSettings(target, `${name}-${index}`)]
+      outcomes[JSON.stringify(changes)] = [codes[index], await overriddenSettings(target, `${name}-${index}`)]
     }
     return outcomes
   }
@@ -117,6 +119,6 @@ export const groupSettingCases: readonly RequestCase[] = [
     const join = { groupId, memberId: 'm', rebalanceTimeoutMs: 1000, subscribedTopicNames: [], topicPartitions: [] }
     const { heartbeatIntervalMs } = await target.connection.call(ConsumerGroupHeartbeat, 1, join)
     await target.connection.call(ConsumerGroupHeartbeat, 1, { groupId, memberId: 'm', memberEpoch: -1 })
-    return [unused, heartbeatIntervalMs, await remove(), await ownSettings(target, groupId)]
+    return [unused, heartbeatIntervalMs, await remove(), await overriddenSettings(target, groupId)]
   }),
 ]

@@ -1,6 +1,6 @@
 /** Checks that every client can write and read on a secured cluster, and reports the reason when it is rejected. */
 import { TokenIssuer } from '@stratalog/broker/testing'
-import { type ClientProgram, ownProgram, prepareClient } from '../client-programs.ts'
+import { type ClientProgram, prepareClient, stratalogProgram } from '../client-programs.ts'
 import { checkRoundTrip, WRITTEN_PREFIX } from '../clients.ts'
 import { goGrpcProgram, pythonGrpcProgram } from '../grpc-programs.ts'
 import type { Report } from '../report.ts'
@@ -68,7 +68,7 @@ const CLIENTS: readonly SecuredClient[] = [
     mechanism: 'SCRAM-SHA-256',
     reasons: { 'no right to the topic': /Unknown Topic Or Partition/ },
   },
-  { name: 'stratalog', mechanism: 'Basic', prepare: async () => ownProgram() },
+  { name: 'stratalog', mechanism: 'Basic', prepare: async () => stratalogProgram() },
   { name: 'grpcio', mechanism: 'Basic', prepare: pythonGrpcProgram, target: firstOf, isAdmin: true },
   { name: 'grpc-go', mechanism: 'Basic', prepare: goGrpcProgram, target: (brokers) => brokers, isAdmin: true },
 ]
@@ -127,14 +127,17 @@ async function checkRejection(
   program: ClientProgram,
   rejection: Rejection,
 ): Promise<void> {
-  const own = credentialsOf(cluster, client)
+  const validCredentials = credentialsOf(cluster, client)
   const wrongCredentials: Partial<Record<Rejection, Partial<Credentials>>> = {
     'a wrong password': {
-      password: own.mechanism === 'OAUTHBEARER' ? new TokenIssuer().tokenFor(USER, TOKEN_MS) : 'wrong',
+      password: validCredentials.mechanism === 'OAUTHBEARER' ? new TokenIssuer().tokenFor(USER, TOKEN_MS) : 'wrong',
     },
     'a foreign authority': { authority: 'foreign' },
   }
-  const env = { ...program.env, ...(await environmentOf(cluster, { ...own, ...wrongCredentials[rejection] })) }
+  const env = {
+    ...program.env,
+    ...(await environmentOf(cluster, { ...validCredentials, ...wrongCredentials[rejection] })),
+  }
   const brokers = cluster.addresses(rejection === 'a wrong host name' ? 'localhost' : undefined)
   const name = `${client.name} is rejected for ${rejection}`
   try {

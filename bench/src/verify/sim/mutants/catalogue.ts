@@ -34,7 +34,7 @@ const HANGING_DISKS: Mutant['focus'] = {
   faultEveryMs: 4000,
 }
 /** Writes exceed the capacity of the links, and nothing else causes an election. */
-const SLOW_LINES: Mutant['focus'] = {
+const SLOW_LINKS: Mutant['focus'] = {
   faults: ['slow-disk'],
   link: { loss: 0, duplication: 0, delayMaxMs: 5, reorders: false, bytesPerSecond: 100_000 },
   brokerCount: 3,
@@ -295,8 +295,8 @@ export const MUTANTS: readonly Mutant[] = [
     'takes-a-wiped-disk-for-the-old-one',
     'Redpanda #5163; KAFKA-16234',
     'controller/broker-decisions.ts',
-    'checkLostStorage(image, known, registration, context) ?? registered(known, registration, true)\n',
-    'registered(known, registration, false)\n',
+    'checkLostStorage(image, known, registration, context) ?? acceptRegistration(known, registration, true)\n',
+    'acceptRegistration(known, registration, false)\n',
     WIPES,
   ),
   plant(
@@ -323,8 +323,8 @@ export const MUTANTS: readonly Mutant[] = [
     'takes-what-a-full-disk-refused-for-stored',
     'this project (recovering-store.ts)',
     'storage/recovering-store.ts',
-    '        this.#failed(error)\n',
-    '        this.#failed(error)\n        break\n',
+    '        this.#recordFailure(error)\n',
+    '        this.#recordFailure(error)\n        break\n',
     FULL_DISKS,
   ),
   plant(
@@ -333,7 +333,7 @@ export const MUTANTS: readonly Mutant[] = [
     'peer/message-codec.ts',
     "return type === 'append' ||",
     "return type.length > 0 || type === 'append' ||",
-    SLOW_LINES,
+    SLOW_LINKS,
   ),
   plant(
     'balances-no-more-after-a-failure',
@@ -347,7 +347,7 @@ export const MUTANTS: readonly Mutant[] = [
     'wakes-only-some-groups-of-a-lost-broker',
     'this project (raft-group-table.ts)',
     'replication/raft-group-table.ts',
-    '      if (++count % SLICE_COUNT === 0) await sleepOn(this.#clock, pauseMs)\n',
+    '      if (++count % GROUPS_PER_SLICE === 0) await sleepOn(this.#clock, pauseMs)\n',
     '      if (++count === 64) break\n',
     MANY_GROUPS,
   ),
@@ -355,7 +355,7 @@ export const MUTANTS: readonly Mutant[] = [
     'decided-elections-keep-their-place',
     'this project (election-limiter.ts)',
     'replication/election-limiter.ts',
-    '    if (this.#candidates.delete(group)) this.#fill()\n',
+    '    if (this.#candidates.delete(group)) this.#startWaitingElections()\n',
     '',
     MANY_GROUPS,
   ),

@@ -99,7 +99,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'removes-markers-before-their-records',
     'KAFKA-8351, KAFKA-13727',
     'log/compaction/compaction-merge.ts',
-    ' && !this.#open.has(producerIdOf(bytes, at)!)',
+    ' && !this.#openProducerIds.has(producerIdOf(bytes, at)!)',
     '',
     COMPACTED,
   ),

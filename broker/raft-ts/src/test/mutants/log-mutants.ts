@@ -169,7 +169,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
       'KAFKA-16541; a storage that writes log and hard state side by side',
       'testing/sim/sim-disk.ts',
       'const commit = hardState?.commit ?? 0',
-      'const commit = Math.min(newest?.commit ?? 0, left.endPosition())',
+      'const commit = Math.min(newest?.commit ?? 0, surviving.endPosition())',
     ),
     focus: {
       voterCount: 5,

@@ -32,7 +32,7 @@ async function huntAll<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[])
     options: { minutes: text, jobs: text, broker: flag },
     allowPositionals: true,
   })
-  const minutes = above0('--minutes', values.minutes ?? String(hunt.minutes))
+  const minutes = parsePositive('--minutes', values.minutes ?? String(hunt.minutes))
   const unknown = names.filter((name) => !hunt.bugs.some((bug) => bug.name === name))
   if (unknown.length > 0) throw new Error(`no such mutant: ${unknown.join(', ')}`)
   const bugs = names.length === 0 ? hunt.bugs : hunt.bugs.filter(({ name }) => names.includes(name))
@@ -47,13 +47,13 @@ async function huntAll<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[])
       console.log(`${bug.name}: seed ${result.seed}, ${result.seconds.toFixed(1)} s: ${outcome.slice(0, 200)}`)
     }
   }
-  await Promise.all(Array.from({ length: above0('--jobs', values.jobs ?? '2') }, work))
+  await Promise.all(Array.from({ length: parsePositive('--jobs', values.jobs ?? '2') }, work))
   const caughtCount = results.filter(({ invariant }) => invariant !== null).length
   console.log(`${caughtCount} of ${results.length} mutants were caught, each within ${minutes} minutes`)
   return results
 }
 
-function above0(name: string, text: string): number {
+function parsePositive(name: string, text: string): number {
   const value = Number(text)
   if (!(value > 0)) throw new Error(`${name} takes a number above 0`)
   return value

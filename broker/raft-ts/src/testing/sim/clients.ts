@@ -61,7 +61,7 @@ export class Clients {
     const { timeline, options } = this.#cluster
     timeline.after(this.#random.between(1, 2 * options.readEveryMs), () => {
       if (!this.#running) return
-      const node = this.#random.chance(0.5) ? this.#target() : this.#any()
+      const node = this.#random.chance(0.5) ? this.#target() : this.#randomNode()
       if (node !== null) this.#read(node)
       this.#scheduleRead()
     })
@@ -78,17 +78,17 @@ export class Clients {
 
   /** Picks the node for a request, usually one that believes it is the leader. Several nodes may believe so. */
   #target(): SimNode | null {
-    const leading = this.#idle().filter((node) => node.leads)
-    if (leading.length === 0 || this.#random.chance(0.05)) return this.#any()
+    const leading = this.#responsiveNodes().filter((node) => node.leads)
+    if (leading.length === 0 || this.#random.chance(0.05)) return this.#randomNode()
     return this.#random.pick(leading)
   }
 
-  #any(): SimNode | null {
-    const nodes = this.#idle()
+  #randomNode(): SimNode | null {
+    const nodes = this.#responsiveNodes()
     return nodes.length === 0 ? null : this.#random.pick(nodes)
   }
 
-  #idle(): SimNode[] {
+  #responsiveNodes(): SimNode[] {
     return this.#cluster.running().filter((node) => !node.stalled)
   }
 }

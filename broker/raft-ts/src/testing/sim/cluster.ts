@@ -60,7 +60,7 @@ export class Cluster {
   readonly trace: SimTrace | null
   readonly #faultRandom: Random
   readonly #elections: Random
-  readonly #transferEnds: TransferHost
+  readonly #transferHost: TransferHost
 
   constructor(options: SimOptions, trace: SimTrace | null) {
     this.options = options
@@ -72,12 +72,12 @@ export class Cluster {
     this.network = new SimNetwork(this.timeline, new Random(options.seed, 4), options.link, {
       arrived: (message) => this.#arrived(message),
       lost: (message) => this.#lost(message),
-      snapshotSent: (message) => new SnapshotTransfer(this.#transferEnds, message).start(),
+      snapshotSent: (message) => new SnapshotTransfer(this.#transferHost, message).start(),
     })
-    this.#transferEnds = this.#makeTransferEnds()
+    this.#transferHost = this.#createTransferHost()
   }
 
-  #makeTransferEnds(): TransferHost {
+  #createTransferHost(): TransferHost {
     return {
       network: this.network,
       random: new Random(this.options.seed, 9),
@@ -401,7 +401,7 @@ export class Cluster {
     this.#crash(node, node.disk.losePower)
   }
 
-  #crash(node: SimNode, left: SimDisk['crash']): void {
+  #crash(node: SimNode, diskAfterCrash: SimDisk['crash']): void {
     if (!node.up) return
     this.note(node.id, () => `crashes with ${node.disk.durable.endPosition()} of ${node.writtenEnd} durable`)
     node.incarnation++
@@ -411,7 +411,7 @@ export class Cluster {
     node.applying = []
     node.applyPlanned = false
     node.proposals = []
-    node.disk = left.call(node.disk, this.#faultRandom, this.options.survival)
+    node.disk = diskAfterCrash.call(node.disk, this.#faultRandom, this.options.survival)
     this.note(node.id, () => `has ${node.writtenEnd} left`)
   }
 

@@ -21,7 +21,7 @@ import {
 import {
   candidacyIsDurable,
   electedByMajority,
-  laterLeadersHaveIt,
+  laterLeadersHaveCommitted,
   leaderCompleteness,
   leaderHearsMajority,
   leaderIsVoter,
@@ -200,7 +200,7 @@ export class Observer {
       assertInvariant(isNew || this.#proposalsMayRepeat, 'applied-once', () => `#${entry.data} is committed twice`)
     }
     ledger.commits.push({ term: status.term, end: commit })
-    laterLeadersHaveIt(ledger, this.#nodes.values(), status.term, commit)
+    laterLeadersHaveCommitted(ledger, this.#nodes.values(), status.term, commit)
   }
 
   /** A node applies what is committed. */

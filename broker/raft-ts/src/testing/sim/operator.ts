@@ -121,9 +121,9 @@ export class Operator {
     if (leader === null) return false
     const { confState } = leader.app
     if (isJoint(confState)) return false
-    if (!isMember(confState, id)) this.propose(leader, simple('add-learner', id))
-    else if (!isVoter(confState, id)) this.propose(leader, simple('add-voter', id))
-    else if (isMember(confState, lost)) this.propose(leader, simple('remove', lost))
+    if (!isMember(confState, id)) this.propose(leader, singleStepChange('add-learner', id))
+    else if (!isVoter(confState, id)) this.propose(leader, singleStepChange('add-voter', id))
+    else if (isMember(confState, lost)) this.propose(leader, singleStepChange('remove', lost))
     else return true
     return false
   }
@@ -198,6 +198,6 @@ export class Operator {
 /** Leaves a joint configuration. */
 const LEAVE: ConfChange = { transition: 'auto', steps: [] }
 
-function simple(kind: ConfChangeStep['kind'], id: NodeId): ConfChange {
+function singleStepChange(kind: ConfChangeStep['kind'], id: NodeId): ConfChange {
   return { transition: 'auto', steps: [{ kind, id }] }
 }

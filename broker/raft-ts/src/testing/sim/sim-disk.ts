@@ -89,16 +89,17 @@ export class SimDisk {
 
   /** Simulates a power loss: like {@link crash}, but entries that were acknowledged from memory may also be lost. */
   losePower(random: Random, survival: number): SimDisk {
-    const left = this.crash(random, survival).durable
-    const start = left.startPosition()
-    const end = left.endPosition()
+    const surviving = this.crash(random, survival).durable
+    const start = surviving.startPosition()
+    const end = surviving.endPosition()
     const kept = Math.min(Math.max(start, this.#syncedEnd), end)
-    left.truncateTo(left.boundaryAtOrBelow(random.between(kept, end)))
-    left.isRecovering ||= this.mayForget
-    const { hardState } = left
+    surviving.truncateTo(surviving.boundaryAtOrBelow(random.between(kept, end)))
+    surviving.isRecovering ||= this.mayForget
+    const { hardState } = surviving
     // A commit position is only stored for what is synced.
-    if (hardState !== null) left.hardState = { ...hardState, commit: Math.min(hardState.commit, left.endPosition()) }
-    return new SimDisk(left, this.#memoryAcks)
+    if (hardState !== null)
+      surviving.hardState = { ...hardState, commit: Math.min(hardState.commit, surviving.endPosition()) }
+    return new SimDisk(surviving, this.#memoryAcks)
   }
 
   /** Clears the recovery flag, because the node has recovered its acknowledged entries or has become leader. */
@@ -113,31 +114,31 @@ export class SimDisk {
    * @param survival probability that each write in flight survives; the first that does not may be torn.
    */
   crash(random: Random, survival: number): SimDisk {
-    const left = this.durable.clone()
-    if (this.#unsynced !== null && random.chance(survival)) left.hardState = this.#unsynced
-    let voted = left.hardState
+    const surviving = this.durable.clone()
+    if (this.#unsynced !== null && random.chance(survival)) surviving.hardState = this.#unsynced
+    let voted = surviving.hardState
     for (const request of this.#queue) {
       if (!random.chance(survival)) break
       voted = request.hardState ?? voted
     }
     for (const request of this.#queue) {
       if (random.chance(survival)) {
-        left.write(request)
+        surviving.write(request)
         continue
       }
-      if (random.chance(survival)) tear(left, request, random)
+      if (random.chance(survival)) tear(surviving, request, random)
       break
     }
-    left.hardState = reconcile(voted, left)
-    return new SimDisk(left, this.#memoryAcks, this.#syncedEnd)
+    surviving.hardState = reconcile(voted, surviving)
+    return new SimDisk(surviving, this.#memoryAcks, this.#syncedEnd)
   }
 }
 
 /** Tears an unfinished write: only some of its entries survive. */
-function tear(left: MemoryStorage<number>, request: PersistRequest<number>, random: Random): void {
+function tear(surviving: MemoryStorage<number>, request: PersistRequest<number>, random: Random): void {
   if (request.snapshot !== null) return
   const kept = random.below(request.entries.length + 1)
-  left.write({ ...request, entries: request.entries.slice(0, kept), hardState: null })
+  surviving.write({ ...request, entries: request.entries.slice(0, kept), hardState: null })
 }
 
 /**
@@ -148,10 +149,10 @@ function tear(left: MemoryStorage<number>, request: PersistRequest<number>, rand
  *   together with the entry, so no vote in it can have been sent.
  * - The commit position is never taken from a write whose entries were lost.
  */
-function reconcile(voted: HardState | null, left: MemoryStorage<number>): HardState | null {
-  const logTerm = left.termAt(left.endPosition())
+function reconcile(voted: HardState | null, surviving: MemoryStorage<number>): HardState | null {
+  const logTerm = surviving.termAt(surviving.endPosition())
   invariant(typeof logTerm === 'number', 'a log knows the term of its end')
-  const { hardState } = left
+  const { hardState } = surviving
   const newest = voted !== null && voted.term >= (hardState?.term ?? 0) ? voted : hardState
   if (newest === null && logTerm === 0) return null
   const { term, vote } = newest ?? { term: 0, vote: null }

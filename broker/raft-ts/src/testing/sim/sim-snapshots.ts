@@ -43,9 +43,9 @@ export class SnapshotTransfer {
   readonly #sender: SnapshotSender
   readonly #incarnation: number
   /** The receiver's last known offset, and the offset at which the sender last resumed. */
-  #known = 0
+  #receiverOffset = 0
   #resumedAt = -1
-  #heard = false
+  #hasResponded = false
   #retryCount = 0
   #ended = false
 
@@ -77,11 +77,11 @@ export class SnapshotTransfer {
     const from = this.#host.node(this.#message.from)!
     this.#host.after(from, RETRY_MS, () => {
       if (this.#ended) return
-      if (!this.#heard) {
+      if (!this.#hasResponded) {
         this.#retryCount++
-        this.#sender.resumeAt(this.#known)
+        this.#sender.resumeAt(this.#receiverOffset)
       }
-      this.#heard = false
+      this.#hasResponded = false
       if (this.#retryCount > RETRY_COUNT_MAX || this.#host.random.chance(0.05)) {
         this.#end(false)
         return
@@ -130,7 +130,7 @@ export class SnapshotTransfer {
 
   #handleResponse(result: ChunkResult): void {
     if (this.#ended) return
-    this.#heard = true
+    this.#hasResponded = true
     if (result.kind === 'complete') this.#end(true)
     else if (result.kind === 'refused' && result.reason !== 'gap') this.#end(false)
     else {
@@ -141,7 +141,7 @@ export class SnapshotTransfer {
         this.#resumedAt = nextOffset
         this.#sender.resumeAt(nextOffset)
       }
-      this.#known = nextOffset
+      this.#receiverOffset = nextOffset
       this.#push()
     }
   }

@@ -23,7 +23,7 @@ export interface SimStorageSource {
 export class SimStorage implements RaftStorage<number> {
   readonly #source: SimStorageSource
   #loading = false
-  #warm = true
+  #readsAreCached = true
 
   constructor(source: SimStorageSource) {
     this.#source = source
@@ -31,13 +31,13 @@ export class SimStorage implements RaftStorage<number> {
 
   /** Called once the node has started. From then on, reads may return `pending`. */
   start(): void {
-    this.#warm = false
+    this.#readsAreCached = false
   }
 
   /** The pending entries are loaded: the next read returns them. */
   loaded(): void {
     this.#loading = false
-    this.#warm = true
+    this.#readsAreCached = true
   }
 
   initialState(): InitialState<number> {
@@ -48,7 +48,7 @@ export class SimStorage implements RaftStorage<number> {
     const { log } = this.#source
     if (from < log.startPosition()) return 'compacted'
     if (this.#loading) return 'pending'
-    if (!this.#warm && this.#source.mustLoad()) {
+    if (!this.#readsAreCached && this.#source.mustLoad()) {
       this.#loading = true
       return 'pending'
     }
@@ -57,7 +57,7 @@ export class SimStorage implements RaftStorage<number> {
 
   /** Undoes `loaded`, so that reads may return `pending` again. */
   cool(): void {
-    this.#warm = false
+    this.#readsAreCached = false
   }
 
   termAt(position: Position): Term | 'compacted' | 'unavailable' {

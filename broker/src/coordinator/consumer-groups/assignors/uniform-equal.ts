@@ -6,23 +6,23 @@ import { type PartitionPlan, UNASSIGNED } from './partition-plan.ts'
 /** Balances the plan with the fewest possible partition moves. */
 export function balanceEqual(plan: PartitionPlan): void {
   if (plan.members.length === 0) return
-  const least = Math.floor(plan.size / plan.members.length)
+  const basePartitionCount = Math.floor(plan.size / plan.members.length)
   const extraCount = plan.size % plan.members.length
-  const extrasLeft = dropSurplus(plan, least, extraCount)
-  new Distribution(plan, least, extrasLeft).distribute()
+  const extrasLeft = dropSurplus(plan, basePartitionCount, extraCount)
+  new Distribution(plan, basePartitionCount, extrasLeft).distribute()
 }
 
 /**
- * Takes surplus partitions from their owners. Each member may keep `least` partitions, and `extraCount` members may
+ * Takes surplus partitions from their owners. Each member may keep `basePartitionCount` partitions, and `extraCount` members may
  * keep one more. @returns how many of those extra partitions are still to be assigned.
  */
-function dropSurplus(plan: PartitionPlan, least: number, extraCount: number): number {
+function dropSurplus(plan: PartitionPlan, basePartitionCount: number, extraCount: number): number {
   let extrasLeft = extraCount
   const surplus = plan.loads.map((load) => {
-    if (load <= least) return 0
-    if (extrasLeft === 0) return load - least
+    if (load <= basePartitionCount) return 0
+    if (extrasLeft === 0) return load - basePartitionCount
     extrasLeft--
-    return load - least - 1
+    return load - basePartitionCount - 1
   })
   if (surplus.every((count) => count === 0)) return extrasLeft
   drop(plan, surplus, (position, owner) => !plan.isLocal(position, owner))
@@ -42,14 +42,14 @@ function drop(plan: PartitionPlan, surplus: Int32Array, passes: (position: numbe
 
 class Distribution {
   readonly #plan: PartitionPlan
-  readonly #least: number
+  readonly #basePartitionCount: number
   #extrasLeft: number
   readonly #all: LoadHeap
   readonly #byRack: ReadonlyMap<string, LoadHeap>
 
-  constructor(plan: PartitionPlan, least: number, extrasLeft: number) {
+  constructor(plan: PartitionPlan, basePartitionCount: number, extrasLeft: number) {
     this.#plan = plan
-    this.#least = least
+    this.#basePartitionCount = basePartitionCount
     this.#extrasLeft = extrasLeft
     this.#all = new LoadHeap(plan.loads, plan.members.keys())
     this.#byRack = heapsByRack(plan, plan.members.keys())
@@ -71,7 +71,7 @@ class Distribution {
   }
 
   #assign(position: number, member: number): void {
-    if (this.#plan.loads[member] === this.#least) this.#extrasLeft--
+    if (this.#plan.loads[member] === this.#basePartitionCount) this.#extrasLeft--
     this.#plan.assign(position, member)
   }
 
@@ -87,6 +87,6 @@ class Distribution {
 
   #hasCapacity(member: number): boolean {
     const load = this.#plan.loads[member]!
-    return load < this.#least || (load === this.#least && this.#extrasLeft > 0)
+    return load < this.#basePartitionCount || (load === this.#basePartitionCount && this.#extrasLeft > 0)
   }
 }

@@ -11,7 +11,7 @@ export function balanceMixed(plan: PartitionPlan): void {
   distributeFree(plan)
   for (let hasMoved = true; hasMoved; ) {
     hasMoved = false
-    for (const t of plan.topics.keys()) if (levelTopic(plan, t)) hasMoved = true
+    for (const t of plan.topics.keys()) if (balanceTopic(plan, t)) hasMoved = true
   }
 }
 
@@ -21,14 +21,14 @@ function distributeFree(plan: PartitionPlan): void {
     const difference = plan.topics[left]!.subscribers.length - plan.topics[right]!.subscribers.length
     return difference === 0 ? left - right : difference
   })
-  const pools = new Map<readonly number[], Pool>()
+  const pools = new Map<readonly number[], SubscriberPool>()
   for (const t of order) {
     const { subscribers } = plan.topics[t]!
     for (let position = plan.bases[t]!; position < plan.bases[t + 1]!; position++) {
       if (plan.owners[position] !== UNASSIGNED) continue
       let pool = pools.get(subscribers)
       if (pool === undefined) {
-        pool = new Pool(plan, subscribers)
+        pool = new SubscriberPool(plan, subscribers)
         pools.set(subscribers, pool)
       }
       plan.assign(position, pool.leastLoaded(plan.racksAt(position)))
@@ -37,7 +37,7 @@ function distributeFree(plan: PartitionPlan): void {
 }
 
 /** The subscribers of a set of topics, ordered by load, both overall and per rack. */
-class Pool {
+class SubscriberPool {
   readonly #plan: PartitionPlan
   readonly #all: LoadHeap
   readonly #byRack: ReadonlyMap<string, LoadHeap>
@@ -61,7 +61,7 @@ class Pool {
 }
 
 /** Moves a topic's partitions from its most to its least loaded subscriber until their loads differ by at most one. */
-function levelTopic(plan: PartitionPlan, t: number): boolean {
+function balanceTopic(plan: PartitionPlan, t: number): boolean {
   const { subscribers } = plan.topics[t]!
   const { loads, owners } = plan
   if (!isUneven(plan, t)) return false
@@ -84,7 +84,7 @@ function levelTopic(plan: PartitionPlan, t: number): boolean {
       most.pop()
       continue
     }
-    const position = positions.splice(choose(plan, t, positions, from, to), 1)[0]!
+    const position = positions.splice(choosePartitionToMove(plan, t, positions, from, to), 1)[0]!
     plan.assign(position, to)
     hasMoved = true
     least.push(from)
@@ -105,7 +105,13 @@ function isUneven(plan: PartitionPlan, t: number): boolean {
 }
 
 /** Picks the partition to move: one that becomes rack-local, else one that loses no rack locality, else the last. */
-function choose(plan: PartitionPlan, t: number, positions: readonly number[], from: number, to: number): number {
+function choosePartitionToMove(
+  plan: PartitionPlan,
+  t: number,
+  positions: readonly number[],
+  from: number,
+  to: number,
+): number {
   const last = positions.length - 1
   if (plan.topics[t]!.topic.racks === null) return last
   const score = (position: number): number =>

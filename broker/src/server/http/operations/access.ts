@@ -50,8 +50,8 @@ export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<Acce
     checkAccess: (call, { principal, host, operation, resourceType, resourceName }) =>
       access.explain(call, { principal, address: host }, { operation, type: resourceType, name: resourceName }),
     listQuotas: async (call) => ({
-      quotas: (await quotas.list(call, { names: {}, isStrict: false })).flatMap(({ entity, quotas: own }) =>
-        own.map(({ key, value }) => ({ ...namesOf(entity), key, value })),
+      quotas: (await quotas.list(call, { names: {}, isStrict: false })).flatMap(({ entity, quotas: entityQuotas }) =>
+        entityQuotas.map(({ key, value }) => ({ ...namesOf(entity), key, value })),
       ),
     }),
     changeQuotas: async (call, { dryRun }, body) => {

@@ -64,7 +64,7 @@ function clusterAsJson(
 function brokerAsJson(broker: BrokerDescription, controllerId: number | null, rates: Rates | null): Broker {
   const { brokerId, endpoint, report, assignedCount, unreachableSinceMs } = broker
   // Callers without permission to describe the cluster get no process, disk or traffic details.
-  const isOpen = report !== null && report.pid !== 0
+  const hasDetails = report !== null && report.pid !== 0
   return {
     brokerId,
     host: endpoint?.host ?? null,
@@ -73,14 +73,14 @@ function brokerAsJson(broker: BrokerDescription, controllerId: number | null, ra
     state: stateOf(broker),
     isController: brokerId === controllerId,
     version: report?.version ?? null,
-    startedAtMs: isOpen ? roundedOrNull(report.startedAtMs) : null,
+    startedAtMs: hasDetails ? roundedOrNull(report.startedAtMs) : null,
     leaderCount: report?.leaderCount ?? null,
     replicaCount: assignedCount,
-    logBytes: isOpen ? report.logBytes : null,
+    logBytes: hasDetails ? report.logBytes : null,
     diskBytes: report?.disk?.totalBytes ?? null,
     diskFreeBytes: report?.disk?.freeBytes ?? null,
-    bytesInPerSecond: isOpen ? (rates?.bytesIn ?? null) : null,
-    bytesOutPerSecond: isOpen ? (rates?.bytesOut ?? null) : null,
+    bytesInPerSecond: hasDetails ? (rates?.bytesIn ?? null) : null,
+    bytesOutPerSecond: hasDetails ? (rates?.bytesOut ?? null) : null,
     unreachableSinceAtMs: roundedOrNull(unreachableSinceMs),
   }
 }

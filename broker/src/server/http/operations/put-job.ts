@@ -67,11 +67,11 @@ async function readJob(
   { key, header = [] }: Pick<PutParameters, 'key' | 'header'>,
   options: readonly RecordHeader[],
 ): Promise<NewJob> {
-  const own = header.map(headerOf)
+  const userHeaders = header.map(headerOf)
   return {
     key: key === undefined ? null : Buffer.from(key),
     value: await whileAuthorized(call, call.readBody()),
-    headers: [...own, ...options, ...traceHeaders(call.request.headers, own)],
+    headers: [...userHeaders, ...options, ...traceHeaders(call.request.headers, userHeaders)],
   }
 }
 

@@ -49,8 +49,8 @@ export function apiVersionsHandler(
   return kafkaHandler(ApiVersions, versions, ({ apiVersion }, request) => {
     const { clientSoftwareName, clientSoftwareVersion } = request
     const isNamed = SOFTWARE_PATTERN.test(clientSoftwareName) && SOFTWARE_PATTERN.test(clientSoftwareVersion)
-    const isHalfAddressed = (request.clusterId === null) !== (request.nodeId === -1)
-    if ((apiVersion >= FIRST_WITH_SOFTWARE && !isNamed) || isHalfAddressed) {
+    const hasOnlyOneTargetField = (request.clusterId === null) !== (request.nodeId === -1)
+    if ((apiVersion >= FIRST_WITH_SOFTWARE && !isNamed) || hasOnlyOneTargetField) {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
     }
     // The client followed an address that used to belong to another broker or cluster.

@@ -55,13 +55,20 @@ function heartbeatOf(request: ConsumerGroupHeartbeatRequest, memberId: string, c
   const { groupId, memberEpoch, instanceId, topicPartitions } = request
   const changes = changesOf(request)
   const isJoin = memberEpoch === JOIN_EPOCH
-  const nothing = { topics: [], topicPattern: '', rack: '', assignor: '', rebalanceTimeoutMs: 0, sessionTimeoutMs: 0 }
+  const emptySubscription = {
+    topics: [],
+    topicPattern: '',
+    rack: '',
+    assignor: '',
+    rebalanceTimeoutMs: 0,
+    sessionTimeoutMs: 0,
+  }
   return {
     groupId,
     memberId,
     memberEpoch,
     instanceId: instanceId ?? '',
-    subscription: isJoin ? { ...nothing, clientId, ...changes } : null,
+    subscription: isJoin ? { ...emptySubscription, clientId, ...changes } : null,
     ...(isJoin ? {} : { changes }),
     owned: topicPartitions && {
       partitions: topicPartitions.map(({ topicId, partitions }) => {

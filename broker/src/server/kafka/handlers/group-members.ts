@@ -7,13 +7,13 @@ import { coordinatorErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 /** From this version on a new member is given its id before it joins. */
-const ID_FIRST_VERSION = 4
+const MEMBER_ID_REQUIRED_VERSION = 4
 /** From this version on the leader can be instructed to skip the assignment. */
 const SKIP_ASSIGNMENT_VERSION = 9
 /** From this version on an error response may omit the protocol. */
 const NULL_PROTOCOL_VERSION = 7
 /** From this version on several members can leave in one request, each with its own result. */
-const LEAVES_VERSION = 3
+const BATCHED_LEAVE_VERSION = 3
 /** From this version on SyncGroup must name the protocol. */
 const SYNC_PROTOCOL_VERSION = 5
 const WAITS = { waits: true } as const
@@ -40,7 +40,7 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
           rebalanceTimeoutMs: rebalanceTimeoutMs <= 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
           // Copied, because the metadata is retained and the request's bytes are a view of its frame.
           protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
-          requiresMemberId: context.apiVersion >= ID_FIRST_VERSION && groupInstanceId === null,
+          requiresMemberId: context.apiVersion >= MEMBER_ID_REQUIRED_VERSION && groupInstanceId === null,
           canSkipAssignment: context.apiVersion >= SKIP_ASSIGNMENT_VERSION,
         })
         const result = await whileAuthorized(context, joining)
@@ -104,7 +104,7 @@ function heartbeatHandler(groups: ClassicGroupApi): KafkaHandler {
 
 function leaveHandler(groups: ClassicGroupApi): KafkaHandler {
   return kafkaHandler(LeaveGroup, [0, 5], async (context, { groupId, memberId, members }) => {
-    const isSingle = context.apiVersion < LEAVES_VERSION
+    const isSingle = context.apiVersion < BATCHED_LEAVE_VERSION
     const leaves = isSingle
       ? [{ memberId, instanceId: null }]
       : members.map((each) => ({ memberId: each.memberId, instanceId: instanceIdOf(each) }))

@@ -31,7 +31,7 @@ type ResponseTopic = Draft<MetadataResponse['topics'][number]>
 /** From this version on topics can be requested by id. */
 const TOPIC_IDS_SINCE = 12
 /** The DescribeCluster endpoint type for brokers, the only one that is supported. */
-const BROKERS = 1
+const BROKER_ENDPOINT_TYPE = 1
 
 /** Maximum number of partitions in a DescribeTopicPartitions response. */
 const PARTITION_COUNT_MAX = 2000
@@ -140,7 +140,7 @@ function describeCluster(
   context: KafkaContext,
   { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers }: DescribeClusterRequest,
 ): Draft<DescribeClusterResponse> {
-  if (endpointType !== BROKERS) {
+  if (endpointType !== BROKER_ENDPOINT_TYPE) {
     const errorMessage = 'controller endpoints are not supported; clients connect to brokers only'
     return { errorCode: KAFKA_ERRORS.MISMATCHED_ENDPOINT_TYPE, errorMessage }
   }

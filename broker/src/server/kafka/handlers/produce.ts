@@ -137,9 +137,9 @@ class AppendedRequest {
     else if (isStratalogError(topic)) done({ kind: 'error', error: topic })
     else {
       const { transactionalId } = request
-      const refusal = rejectionOf(records, this.#version, transactionalId)
+      const rejection = rejectionOf(records, this.#version, transactionalId)
       const options = { acks: this.#acks, timeoutMs: this.#timeoutMs, awaitsElection: transactionalId === null }
-      if (refusal !== null) done(refusal)
+      if (rejection !== null) done(rejection)
       else {
         const batch = ownedBatch(records!, this.#batchBytes)
         const append = (): void =>

@@ -17,7 +17,7 @@ const CODEC_MASK = 7
 /** First Produce version with zstd, which older clients cannot read. */
 const ZSTD_SINCE = 7
 /** A request's batches are copied if together they fill less than this fraction of their receive buffer. */
-const SHARE_MIN = 1 / 4
+const BUFFER_FRACTION_MIN = 1 / 4
 
 /**
  * Returns null if the bytes are exactly one batch; its contents are validated later.
@@ -52,10 +52,10 @@ export function rejectionOf(
  * @param requestBytes total size of the request's batches, which have the same lifetime.
  */
 export function ownedBatch(batch: Buffer, requestBytes: number): Buffer {
-  if (requestBytes >= batch.buffer.byteLength * SHARE_MIN) return batch
-  const own = Buffer.allocUnsafeSlow(batch.length)
-  batch.copy(own)
-  return own
+  if (requestBytes >= batch.buffer.byteLength * BUFFER_FRACTION_MIN) return batch
+  const copy = Buffer.allocUnsafeSlow(batch.length)
+  batch.copy(copy)
+  return copy
 }
 
 function invalid(message: string): BatchRejection {

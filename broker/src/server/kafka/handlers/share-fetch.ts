@@ -84,8 +84,8 @@ class ShareRequest {
       for (const { topicId, partitions } of forgottenTopicsData) {
         for (const partition of partitions) session.forget({ topicId, partition })
       }
-      const refusal = await this.#fetch(session, request)
-      if (refusal !== null) return refusal
+      const requestError = await this.#fetch(session, request)
+      if (requestError !== null) return requestError
     }
     return {
       acquisitionLockTimeoutMs: session.lockMs,

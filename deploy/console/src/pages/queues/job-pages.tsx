@@ -12,7 +12,7 @@ interface Page<Job> {
 
 type LoadPage<Job> = (request: { readonly count: number; readonly pageToken: string }) => Promise<Page<Job>>
 
-const PAGE_COUNT = 20
+const PAGE_SIZE = 20
 /** How many pages to request in a row while they are empty. The broker returns an empty page at its scan limit. */
 const EMPTY_PAGES_MAX = 10
 /** Pages with more characters than this are refreshed less often. */
@@ -63,9 +63,9 @@ export function JobPages<Job extends JobContent>({
 }
 
 async function loadFilled<Job>(load: LoadPage<Job>, pageToken: string): Promise<Page<Job>> {
-  let page = await load({ count: PAGE_COUNT, pageToken })
+  let page = await load({ count: PAGE_SIZE, pageToken })
   for (let count = 1; page.jobs.length === 0 && page.nextPageToken !== null && count < EMPTY_PAGES_MAX; count++) {
-    page = await load({ count: PAGE_COUNT, pageToken: page.nextPageToken })
+    page = await load({ count: PAGE_SIZE, pageToken: page.nextPageToken })
   }
   return page
 }

@@ -8,7 +8,7 @@ import { mayDo } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { replaceQuery, route } from '../../frame/router.ts'
 import { SectionHead } from '../../parts/basics.tsx'
-import { Refusal, Section } from '../../parts/section.tsx'
+import { ErrorMessage, Section } from '../../parts/section.tsx'
 import { Shell } from '../../parts/shell.tsx'
 import { DeadLetter, ScheduledJob, UnfinishedJob } from './job-kinds.tsx'
 import { JobPages } from './job-pages.tsx'
@@ -141,7 +141,7 @@ function Found({ target, item, id }: LookupProps & { readonly id: string }) {
   )
   const error = source.error.value
   // A job that has finished since it was found must not stay on the page.
-  if (error !== null) return <Refusal error={error} />
+  if (error !== null) return <ErrorMessage error={error} />
   return (
     <Section source={source}>
       {({ job, delayed }) => (

@@ -7,7 +7,7 @@ import { useSource } from '../../api/source.ts'
 import { counted, whole } from '../../format/numbers.ts'
 import { go, route, to, toQueue, toTopic } from '../../frame/router.ts'
 import { Age, PageHead, Verdict } from '../../parts/basics.tsx'
-import { Placeholder, Refusal, Section } from '../../parts/section.tsx'
+import { ErrorMessage, Placeholder, Section } from '../../parts/section.tsx'
 import { Controls } from './controls.tsx'
 import { DeadLetters, Jobs, Scheduled } from './job-tabs.tsx'
 
@@ -20,15 +20,21 @@ const TABS = [
   ['controls', 'Controls', null],
 ] as const
 /** The poll interval for the topic and the list of groups, which rarely change. */
-const SLOW_MS = 30_000
+const SLOW_POLL_INTERVAL_MS = 30_000
 
 export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab: string }) {
   const group = route.value.query.get('group') || queue
-  const topicSource = useSource(`queue topic ${queue}`, () => callApi('describeTopic', { topic: queue }), SLOW_MS)
-  const source = useSource(`queue ${queue} ${group}`, () => callApi('describeQueue', { queue, group }))
-  const summary = useSource('queue groups', () => callApi('listQueues', {}), SLOW_MS).data.value?.queues.find(
-    (each) => each.queue === queue,
+  const topicSource = useSource(
+    `queue topic ${queue}`,
+    () => callApi('describeTopic', { topic: queue }),
+    SLOW_POLL_INTERVAL_MS,
   )
+  const source = useSource(`queue ${queue} ${group}`, () => callApi('describeQueue', { queue, group }))
+  const summary = useSource(
+    'queue groups',
+    () => callApi('listQueues', {}),
+    SLOW_POLL_INTERVAL_MS,
+  ).data.value?.queues.find((each) => each.queue === queue)
   const topic = topicSource.data.value
   const topicError = topicSource.error.value
   const state = source.data.value
@@ -36,7 +42,7 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
   return (
     <>
       <PageHead title={queue} above={<a href={to(['queues'])}>Queues</a>}>
-        {topic !== null && state !== null && <Facts state={state} summary={summary} />}
+        {topic !== null && state !== null && <QueueSummaryLine state={state} summary={summary} />}
         <span class="grow" />
         <GroupChoice target={target} tab={tab} summary={summary} />
         {state !== null && mayDo(topic, 'read') && (
@@ -45,7 +51,7 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
           </button>
         )}
       </PageHead>
-      {topicError !== null && <Refusal error={topicError} />}
+      {topicError !== null && <ErrorMessage error={topicError} />}
       {topicError === null && topic === null && <Placeholder rows={8} />}
       {topicError === null && topic !== null && (
         <Section source={source} rows={8}>
@@ -64,7 +70,13 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
   )
 }
 
-function Facts({ state, summary }: { readonly state: QueueState; readonly summary: QueueSummary | undefined }) {
+function QueueSummaryLine({
+  state,
+  summary,
+}: {
+  readonly state: QueueState
+  readonly summary: QueueSummary | undefined
+}) {
   const { queue, oldestAtMs, waitingWorkerCount, controls } = state
   return (
     <p class="sum facts">

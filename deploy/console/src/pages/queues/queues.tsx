@@ -7,7 +7,7 @@ import { replaceQuery, toQueue } from '../../frame/router.ts'
 import { Age, Mark, PageHead } from '../../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
 import { LongTable } from '../../parts/long-table.tsx'
-import { Refusals, Section } from '../../parts/section.tsx'
+import { ErrorList, Section } from '../../parts/section.tsx'
 import { Shell } from '../../parts/shell.tsx'
 
 interface Row {
@@ -67,7 +67,7 @@ function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList
   )
   return (
     <>
-      <Refusals errors={errors} />
+      <ErrorList errors={errors} />
       <FilterInput label="Filter queues" placeholder="Filter by queue or group" />
       {rows.length === 0 ? (
         <p class="empty">

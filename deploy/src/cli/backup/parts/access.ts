@@ -73,8 +73,9 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
   }
   const present = await security.listQuotas({ signal })
   for (const { entity, quotas: saved } of quotas) {
-    const own = present.find((other) => JSON.stringify(other.entity) === JSON.stringify(entity))?.quotas ?? {}
-    const set = Object.fromEntries(Object.entries(saved).filter(([key]) => !Object.hasOwn(own, key)))
+    const existingQuotas =
+      present.find((other) => JSON.stringify(other.entity) === JSON.stringify(entity))?.quotas ?? {}
+    const set = Object.fromEntries(Object.entries(saved).filter(([key]) => !Object.hasOwn(existingQuotas, key)))
     if (Object.keys(set).length > 0) await security.setQuotas(entity, { set }, { signal })
   }
   const keptUsers = [...credentials.keys()].filter((user) => known.has(user))
@@ -83,7 +84,7 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
   if (keptUsers.length === 0) return
   options.onWarning({
     code: 'USERS_KEPT',
-    message: `${counted(keptUsers.length, 'user')} of the backup existed and keep their passwords: ${listed(keptUsers)}`,
+    message: `kept the existing password of ${counted(keptUsers.length, 'user')}: ${listed(keptUsers)}`,
     hint: 'change a password with `stratalog user add NAME --replace`',
   })
 }

@@ -9,8 +9,8 @@ import {
   type BackupRun,
   isTopicDeleted,
   isUnsupported,
-  itemError,
   listChosenTopics,
+  nonFatalError,
 } from '../backup-run.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
@@ -46,7 +46,7 @@ async function saveQueue(run: BackupRun, pass: BackupPass, topic: TopicMetadata)
     pass.delayedJobs.set(topicId, await exportJobs(run, topic.name, topicId))
   } catch (error) {
     if (isUnsupported(error)) throw error
-    const cause = itemError(error)
+    const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) return
     const text = `the delayed jobs of ${topic.name} could not be read: ${cause.message}`
     pass.fail(new StratalogError(cause.code, text, { cause }), topicId)

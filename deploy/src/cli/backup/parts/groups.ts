@@ -3,7 +3,7 @@
  */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { BackupService, stratalog } from '@stratalog/proto'
-import { type BackupPass, type BackupRun, isUnsupported, itemError, listChosenTopics } from '../backup-run.ts'
+import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
 import { listed } from '../backup-summary.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
 import {
@@ -35,7 +35,7 @@ export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void
       throw error
     })
   } catch (error) {
-    const cause = itemError(error)
+    const cause = nonFatalError(error)
     // A topic that the options name does not exist.
     if (cause.code === 'UNKNOWN_TOPIC_OR_PARTITION') throw cause
     const text = `groups and delayed jobs could not be read: ${cause.message}`
@@ -84,7 +84,7 @@ async function hiddenGroups(
   const missing = manifest.groups.filter(({ groupId }) => !found.has(groupId))
   await forEachConcurrently(missing, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
     await client.admin.describeGroup(groupId, { signal: options.signal }).catch((error: unknown) => {
-      if (itemError(error).code === 'GROUP_AUTHORIZATION_FAILED') hidden.push(groupId)
+      if (nonFatalError(error).code === 'GROUP_AUTHORIZATION_FAILED') hidden.push(groupId)
     })
   })
   return hidden
@@ -197,8 +197,8 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
   })
   // A queue's default group has the queue's name. Once that group is restored, the queue starts to delete finished
   // jobs, so all other groups must be restored first.
-  const isOwn = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
-  for (const round of [groups.filter((group) => !isOwn(group)), groups.filter(isOwn)]) {
+  const isDefaultGroup = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
+  for (const round of [groups.filter((group) => !isDefaultGroup(group)), groups.filter(isDefaultGroup)]) {
     await forEachConcurrently(round, REQUESTS_IN_FLIGHT, (group) => {
       return restoreItem(run, `the state of group ${group.groupId}`, () => restoreGroup(run, group))
     })

@@ -21,8 +21,8 @@ import { isOriginal, newTopicOf, type RestoreProgress, type RestoreRun, skipTopi
 import { TopicConfigRestore } from './topic-configs.ts'
 
 /** Time allowed for the preferred replicas of new topics to take leadership; see {@link waitForPreferredLeaders}. */
-const SETTLE_MS = 10_000
-const SETTLE_INTERVAL_MS = 200
+const LEADER_WAIT_TIMEOUT_MS = 10_000
+const LEADER_POLL_INTERVAL_MS = 200
 /** Maximum attempts to restore a topic whose partitions change leaders during the restore. */
 const ATTEMPTS_MAX = 5
 
@@ -47,8 +47,9 @@ export async function restoreRecords(run: RestoreRun, directory: BackupDirectory
     const work = topics.flatMap((topic) => partitionsOf(run, context, topic))
     const conflicts = await restoreAll(run, work)
     for (const [topic, error] of conflicts) {
-      const own = work.filter((each) => each.topic === topic)
-      const mayRepeat = attempt < ATTEMPTS_MAX && !run.presentEnds.has(topic.name) && (await haveOnlyBackupRecords(own))
+      const topicTasks = work.filter((each) => each.topic === topic)
+      const mayRepeat =
+        attempt < ATTEMPTS_MAX && !run.presentEnds.has(topic.name) && (await haveOnlyBackupRecords(topicTasks))
       if (!mayRepeat) throw error
       options.onWarning({
         code: 'RESTORE_REPEATED',
@@ -77,7 +78,7 @@ function restoreContext({ client, options }: RestoreRun, directory: BackupDirect
   }
 }
 
-interface Work {
+interface PartitionTask {
   readonly topic: PlannedTopic
   readonly planned: PlannedPartition
   readonly restore: PartitionRestore
@@ -85,7 +86,11 @@ interface Work {
   readonly trim: () => Promise<void>
 }
 
-function partitionsOf({ targets, presentEnds }: RestoreRun, context: RestoreContext, topic: PlannedTopic): Work[] {
+function partitionsOf(
+  { targets, presentEnds }: RestoreRun,
+  context: RestoreContext,
+  topic: PlannedTopic,
+): PartitionTask[] {
   const { client, signal } = context
   const { topicId } = targets.get(topic.name)!
   return topic.partitions.map((planned) => {
@@ -102,7 +107,7 @@ function partitionsOf({ targets, presentEnds }: RestoreRun, context: RestoreCont
 }
 
 /** @returns the topics that have conflicting data at an offset that the backup needs, with the error. */
-async function restoreAll(run: RestoreRun, work: readonly Work[]): Promise<Map<PlannedTopic, StratalogError>> {
+async function restoreAll(run: RestoreRun, work: readonly PartitionTask[]): Promise<Map<PlannedTopic, StratalogError>> {
   const conflicts = new Map<PlannedTopic, StratalogError>()
   await forEachConcurrently(work, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
     if (conflicts.has(topic)) return
@@ -119,7 +124,7 @@ async function restoreAll(run: RestoreRun, work: readonly Work[]): Promise<Map<P
 }
 
 /** Whether the only conflicts are the log's own control entries, so that deleting the topic loses nothing. */
-async function haveOnlyBackupRecords(work: readonly Work[]): Promise<boolean> {
+async function haveOnlyBackupRecords(work: readonly PartitionTask[]): Promise<boolean> {
   for (const { restore } of work) if (!(await restore.hasOnlyBackupRecords())) return false
   return true
 }
@@ -146,11 +151,11 @@ async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicM
  * backup needs.
  */
 async function waitForPreferredLeaders(client: Client, names: readonly string[], signal: AbortSignal): Promise<void> {
-  const deadlineMs = performance.now() + SETTLE_MS
+  const deadlineMs = performance.now() + LEADER_WAIT_TIMEOUT_MS
   while (performance.now() < deadlineMs) {
     const topics = await client.admin.describeTopics(names, { signal })
     const partitions = topics.flatMap((topic) => topic.partitions)
     if (partitions.every(({ leaderId, replicas }) => leaderId === replicas[0])) return
-    await delay(SETTLE_INTERVAL_MS, signal)
+    await delay(LEADER_POLL_INTERVAL_MS, signal)
   }
 }

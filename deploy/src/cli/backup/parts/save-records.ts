@@ -8,8 +8,8 @@ import {
   type BackupProgress,
   type BackupRun,
   isTopicDeleted,
-  itemError,
   listChosenTopics,
+  nonFatalError,
 } from '../backup-run.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
 import {
@@ -34,7 +34,7 @@ interface SavedPartition {
   readonly partition: BackupPartition
 }
 
-interface Work extends SavedPartition {
+interface PartitionTask extends SavedPartition {
   readonly end: number
   /** The log start offset that the previous pass or run saw. */
   readonly formerStartOffset: number
@@ -61,7 +61,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
   try {
     await forEachConcurrently(work, run.options.parallelism, async (each) => {
       await copyPartition(context, pass, each)
-      advance(run, { donePartitionCount: 1 })
+      addProgress(run, { donePartitionCount: 1 })
     })
   } catch (error) {
     if (!isStratalogError(error, 'OUTPUT_FAILED')) directory.save(run.manifest)
@@ -71,7 +71,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
 }
 
 /** Advances committed offsets to the log start where no record lies in between; see resumed-offsets.ts. */
-async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readonly Work[]): Promise<void> {
+async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readonly PartitionTask[]): Promise<void> {
   if (pass.groups === null) return
   const starts = new Map(
     work.map(({ topic, partition }) => [`${topic.topicId}/${partition.partition}`, partition.logStartOffset]),
@@ -82,7 +82,7 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readon
     for (const each of group.offsets) {
       const start = starts.get(`${each.topicId}/${each.partition}`) ?? 0
       const resumes = await resumesAtStart(run.client, each, start, run.options.signal).catch((error: unknown) => {
-        if (!isTopicDeleted(itemError(error))) pass.fail(itemError(error), each.topicId)
+        if (!isTopicDeleted(nonFatalError(error))) pass.fail(nonFatalError(error), each.topicId)
         return false
       })
       offsets.push(resumes ? { ...each, offset: start } : each)
@@ -103,7 +103,7 @@ function copyContext(run: BackupRun, directory: BackupDirectory): CopyContext {
     skipCorrupt,
     onMissed,
     onLostFile,
-    onRead: (doneOffsetCount, recordCount, bytes) => advance(run, { doneOffsetCount, recordCount, bytes }),
+    onRead: (doneOffsetCount, recordCount, bytes) => addProgress(run, { doneOffsetCount, recordCount, bytes }),
     onFile: () => {
       if (performance.now() - savedAtMs < SAVE_INTERVAL_MS) return
       directory.save(run.manifest)
@@ -112,14 +112,14 @@ function copyContext(run: BackupRun, directory: BackupDirectory): CopyContext {
   }
 }
 
-function advance(run: BackupRun, added: Partial<BackupProgress>): void {
+function addProgress(run: BackupRun, added: Partial<BackupProgress>): void {
   const progress = { ...run.progress }
   for (const field of Object.keys(added) as (keyof BackupProgress)[]) progress[field] += added[field] ?? 0
   run.progress = { ...progress, offsetCount: Math.max(progress.offsetCount, progress.doneOffsetCount) }
   run.options.onProgress(run.progress)
 }
 
-async function copyPartition(context: CopyContext, pass: BackupPass, work: Work): Promise<void> {
+async function copyPartition(context: CopyContext, pass: BackupPass, work: PartitionTask): Promise<void> {
   const { topic, partition, end } = work
   const { topicId } = topic
   const name = `${topic.name}-${partition.partition}`
@@ -134,7 +134,7 @@ async function copyPartition(context: CopyContext, pass: BackupPass, work: Work)
       pass.omissions.push({ code: 'OVERTAKEN', topicId, message, hint: 'raise min.compaction.lag.ms of the topic' })
     }
   } catch (error) {
-    const cause = itemError(error)
+    const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) topic.missingSince ??= new Date().toISOString()
     else pass.fail(cause, topicId)
     return
@@ -155,7 +155,7 @@ async function copyPartition(context: CopyContext, pass: BackupPass, work: Work)
  * Whether the queue has deleted jobs that were still unfinished when the group progress was read. Records that those
  * jobs produced may lie beyond the saved end offsets, and so be missing from the backup.
  */
-function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStartOffset }: Work): boolean {
+function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStartOffset }: PartitionTask): boolean {
   if (groups === null || partition.logStartOffset <= formerStartOffset) return false
   const firstOpenOffsets = [...groups.values()]
     .flatMap(({ queues }) => queues)
@@ -182,7 +182,7 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: reado
       if (found!.topicId.toString('hex') !== topicId) topic.missingSince = new Date().toISOString()
       else pass.fail(new StratalogError('UNKNOWN_TOPIC_ID', `${name} was missing from the list of topics`), topicId)
     } catch (error) {
-      const cause = itemError(error)
+      const cause = nonFatalError(error)
       if (isTopicDeleted(cause)) topic.missingSince = new Date().toISOString()
       else if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') pass.fail(cause, topicId)
       else {
@@ -227,15 +227,15 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
  * acknowledged ones. So this polls until each last stable offset reaches the high watermark seen at the start of the
  * call, or until `transactionWaitMs` has passed.
  */
-async function planWork(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<Work[]> {
+async function planWork(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<PartitionTask[]> {
   const { signal, transactionWaitMs } = run.options
   const saved = topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })))
   const first = await readEnds(run, saved)
-  const isHidden = ({ lastStableOffset }: OffsetAnswer, index: number): boolean =>
+  const isBlockedByTransaction = ({ lastStableOffset }: OffsetAnswer, index: number): boolean =>
     lastStableOffset !== undefined && lastStableOffset < first[index]!.highWatermark
   const deadlineMs = performance.now() + transactionWaitMs
   let ends = first
-  while (ends.some(isHidden) && performance.now() < deadlineMs) {
+  while (ends.some(isBlockedByTransaction) && performance.now() < deadlineMs) {
     await delay(TRANSACTION_POLL_MS, signal)
     ends = await readEnds(run, saved)
   }
@@ -246,7 +246,7 @@ async function planWork(run: BackupRun, pass: BackupPass, topics: readonly Backu
       else pass.fail(error, topic.topicId)
       return []
     }
-    if (isHidden(ends[index]!, index)) {
+    if (isBlockedByTransaction(ends[index]!, index)) {
       pass.omissions.push({
         code: 'TRANSACTION_OPEN',
         topicId: topic.topicId,

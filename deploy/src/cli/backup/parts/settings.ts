@@ -40,21 +40,23 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
   if (plan.settings.length === 0) return
   await restoreItem(run, 'the dynamic settings', async () => {
     const present = await readSettings(client, signal)
-    const obstacleOf = await findObstacles(run)
+    const skipReasonOf = await loadSkipReasons(run)
     const skipped: string[] = []
     for (const { brokerId, settings } of plan.settings) {
-      const own = present.find((scope) => scope.brokerId === brokerId)?.settings ?? {}
+      const existingSettings = present.find((scope) => scope.brokerId === brokerId)?.settings ?? {}
       for (const [key, value] of Object.entries(settings)) {
-        if (own[key] === value) continue
+        if (existingSettings[key] === value) continue
         if (key === REVOKED_CERTIFICATES) {
           await restoreItem(run, 'the revoked certificates', () => addRevocations(client, value, signal))
           continue
         }
         const name = `${key}=${value}${brokerId === null ? '' : ` of broker ${brokerId}`}`
-        const obstacle = Object.hasOwn(own, key) ? `the cluster has ${own[key]}` : obstacleOf(brokerId, key)
+        const skipReason = Object.hasOwn(existingSettings, key)
+          ? `the cluster has ${existingSettings[key]}`
+          : skipReasonOf(brokerId, key)
         const change = () => client.admin.alterBrokerConfig(brokerId, { set: { [key]: value } }, { signal })
-        if (obstacle === null) await restoreItem(run, `the setting ${name}`, change)
-        else skipped.push(`${name} (${obstacle})`)
+        if (skipReason === null) await restoreItem(run, `the setting ${name}`, change)
+        else skipped.push(`${name} (${skipReason})`)
       }
     }
     if (skipped.length === 0) return
@@ -76,7 +78,7 @@ async function addRevocations(client: Client, list: string, signal: AbortSignal)
 }
 
 /** @returns a function that gives the reason not to restore a setting, or null. */
-async function findObstacles(run: RestoreRun): Promise<(brokerId: number | null, key: string) => string | null> {
+async function loadSkipReasons(run: RestoreRun): Promise<(brokerId: number | null, key: string) => string | null> {
   const { client, plan, options } = run
   const { signal, replicationFactor } = options
   const { brokers } = await client.admin.describeCluster({ signal })

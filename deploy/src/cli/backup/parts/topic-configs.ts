@@ -1,5 +1,5 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
-import { type BackupPass, type BackupRun, isTopicDeleted, itemError } from '../backup-run.ts'
+import { type BackupPass, type BackupRun, isTopicDeleted, nonFatalError } from '../backup-run.ts'
 import { listed } from '../backup-summary.ts'
 import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
@@ -21,7 +21,7 @@ export async function saveTopicConfigs(
     topic.configs = valuesOf(true)
     topic.inheritedConfigs = valuesOf(false)
   } catch (error) {
-    const cause = itemError(error)
+    const cause = nonFatalError(error)
     if (isTopicDeleted(cause)) return
     if (cause.code !== 'TOPIC_AUTHORIZATION_FAILED') return pass.fail(cause, topicId)
     pass.omissions.push({

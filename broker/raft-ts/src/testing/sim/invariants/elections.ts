@@ -110,7 +110,7 @@ export function leaderCompleteness(ledger: Ledger, node: SimNode, term: Term): v
 }
 
 /** Entries that a leader commits are already in the logs of the leaders of later terms. */
-export function laterLeadersHaveIt(ledger: Ledger, nodes: Iterable<SimNode>, term: Term, end: Position): void {
+export function laterLeadersHaveCommitted(ledger: Ledger, nodes: Iterable<SimNode>, term: Term, end: Position): void {
   for (const node of nodes) {
     if (node.up && node.leads && node.term > term) hasCommitted(ledger, node, node.term, end)
   }

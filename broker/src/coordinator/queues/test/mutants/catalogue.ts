@@ -13,7 +13,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'forgets-jobs-in-flight',
     'kafka#18696',
     'queues/job-ledger.ts',
-    '      if (page >= pageOf(this.#end) && page <= pageOf(offset)) this.#changedPages.add(page)\n',
+    '      if (page >= pageOf(this.#nextStoredEnd) && page <= pageOf(offset)) this.#changedPages.add(page)\n',
     '',
   ),
   plant(
@@ -69,7 +69,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'starves-low-priorities',
     'this project (priorities.ts)',
     'queues/priorities.ts',
-    'ready.find((each) => (this.#passedCounts[each] ?? 0) >= PASSED_COUNT_MAX) ?? ready[0]',
+    'ready.find((each) => (this.#overtakenCounts[each] ?? 0) >= OVERTAKEN_COUNT_MAX) ?? ready[0]',
     'ready[0]',
   ),
   plant(
@@ -224,7 +224,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'gives-other-jobs-to-the-worker-of-a-suspect',
     'this project (crash-isolation.ts)',
     'queues/crash-isolation.ts',
-    "isOwn && nowMs < trial.isolatedUntilMs ? 'none' : 'ordinary'",
+    "isRunningTrial && nowMs < trial.isolatedUntilMs ? 'none' : 'ordinary'",
     "'ordinary'",
   ),
   plant(
@@ -294,7 +294,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'forgets-a-removed-job-with-the-coordinator',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',
-    '      for (const offset of this.#early.get(page) ?? []) jobs.push(finishedEarly(offset))\n',
+    '      for (const offset of this.#finishedEarlyByPage.get(page) ?? []) jobs.push(finishedEarly(offset))\n',
     '',
   ),
 ]

@@ -16,11 +16,11 @@ type NewRecords = Pick<PlainRecords, 'acks' | 'records'>
 type Fields = ReadonlyMap<string, string>
 
 export const NEW_RECORDS_MAX = 10_000
-const STEP_RECORDS = 500
+const RECORDS_PER_TURN = 500
 const BODY_FIELDS = ['records', 'acks']
 const RECORD_FIELDS = ['partition', 'key', 'keyBase64', 'value', 'valueBase64', 'headers', 'timestamp']
 /** The fields of an exported record. Those that describe its original position are accepted but ignored. */
-const READ_FIELDS = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
+const EXPORTED_RECORD_FIELDS = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
 const HEADER_FIELDS = ['key', 'value', 'valueBase64']
 const PARTITION_MAX = 2 ** 31 - 1
 const LONE_SURROGATE = /\p{Surrogate}/u
@@ -40,7 +40,7 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
   const records: PlainRecord[] = []
   for (const item of items) {
     records.push(newRecord(item, `records.${records.length}`))
-    if (records.length % STEP_RECORDS === 0) await nextTurn()
+    if (records.length % RECORDS_PER_TURN === 0) await nextTurn()
   }
   return { acks: acks === '"all"' ? 'all' : 'leader', records }
 }
@@ -50,7 +50,7 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
  * @param text valid JSON.
  */
 export function readExportedRecord(text: string, location: string): PlainRecord {
-  return newRecord(text, location, READ_FIELDS)
+  return newRecord(text, location, EXPORTED_RECORD_FIELDS)
 }
 
 function newRecord(text: string, location: string, known: readonly string[] = RECORD_FIELDS): PlainRecord {

@@ -16,11 +16,11 @@ export function singleRecordHandlers(
 ): Pick<Handlers<RecordsOperations>, 'readRecord' | 'downloadValue'> {
   return {
     readRecord: async (call, { topic, partition, offset }) => {
-      const { record, valueBytes, ...facts } = await fetch.describeRecord(call, topic, partition, offset)
+      const { record, valueBytes, ...storageDetails } = await fetch.describeRecord(call, topic, partition, offset)
       const { readers, problems } = await groups.readersOf(call, topic, partition)
       return {
         record: foundAsJson({ partition, record, valueBytes }),
-        ...facts,
+        ...storageDetails,
         groups: readers.map(({ groupId, committedOffset }) => {
           return { group: groupId, committedOffset, hasRead: committedOffset > offset }
         }),

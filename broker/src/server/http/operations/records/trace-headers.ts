@@ -11,11 +11,14 @@ const TRACEPARENT = /^(?!ff)[\da-f]{2}-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}
 /**
  * Returns the trace headers to add to a record; none if the record already has a trace context. An invalid
  * `traceparent` is ignored, as the standard requires.
- * @param own the record's existing headers.
+ * @param recordHeaders the record's existing headers.
  */
-export function traceHeaders(headers: IncomingHttpHeaders, own: readonly RecordHeader[] = []): RecordHeader[] {
+export function traceHeaders(
+  headers: IncomingHttpHeaders,
+  recordHeaders: readonly RecordHeader[] = [],
+): RecordHeader[] {
   const { traceparent, tracestate } = headers
-  if (typeof traceparent !== 'string' || !TRACEPARENT.test(traceparent) || hasTrace(own)) return []
+  if (typeof traceparent !== 'string' || !TRACEPARENT.test(traceparent) || hasTrace(recordHeaders)) return []
   const trace = [{ key: 'traceparent', value: Buffer.from(traceparent) }]
   if (tracestate !== undefined) trace.push({ key: 'tracestate', value: Buffer.from(String(tracestate)) })
   return trace
@@ -30,7 +33,7 @@ export function withTrace(records: readonly PlainRecord[], headers: IncomingHttp
   const trace = traceHeaders(headers)
   if (trace.length === 0) return records
   return records.map((record) => {
-    const own = record.headers ?? []
-    return hasTrace(own) ? record : { ...record, headers: [...own, ...trace] }
+    const recordHeaders = record.headers ?? []
+    return hasTrace(recordHeaders) ? record : { ...record, headers: [...recordHeaders, ...trace] }
   })
 }

@@ -123,7 +123,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
     produceBudget.release(heldBytes)
     heldBytes = bytes
   }
-  const close = (): void => {
+  const endLine = (): void => {
     const bytes = Buffer.concat(pieces)
     pieces = []
     if (bytes.length > 1 || (bytes.length === 1 && bytes[0] !== RETURN)) lines.push({ number, bytes })
@@ -137,7 +137,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
       for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
         pieces.push(chunk.subarray(start, end))
         start = end + 1
-        close()
+        endLine()
         if (lines.length < BATCH_LINES_MAX) continue
         yield lines
         lines = []
@@ -154,7 +154,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
       }
       hold(openBytes + bytesOf(lines.map(({ bytes }) => bytes)))
     }
-    close()
+    endLine()
     if (lines.length > 0) yield lines
   } finally {
     hold(0)
