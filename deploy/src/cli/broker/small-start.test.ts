@@ -5,14 +5,14 @@ import { promisify } from 'node:util'
 
 /** Prints whether a function that also ran during startup is compiled after V8's usual number of calls. */
 const PROGRAM = `
-  import { applyServingFlags, startSmall } from ${JSON.stringify(new URL('small-start.ts', import.meta.url).href)}
+  import { applyServingFlags, applyStartupFlags } from ${JSON.stringify(new URL('small-start.ts', import.meta.url).href)}
   function size(record) {
     return record.key.length + record.value.length + 8
   }
   function callOften(count) {
     for (let call = 0; call < count; call++) size({ key: 'a', value: 'b' })
   }
-  startSmall()
+  applyStartupFlags()
   callOften(500)
   applyServingFlags()
   callOften(1200)

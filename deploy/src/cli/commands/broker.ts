@@ -14,8 +14,8 @@ const run = actionsOf(() => import('../cluster/broker-actions.ts'))
 const configure = actionsOf(() => import('../cluster/broker-settings.ts'))
 /** The small-heap settings must be applied before the broker's modules load and grow the heap. */
 const runBroker = actionsOf(async () => {
-  const { applyStartupFlags: startSmall } = await import('../broker/small-start.ts')
-  startSmall()
+  const { applyStartupFlags } = await import('../broker/small-start.ts')
+  applyStartupFlags()
   return await import('../broker/run-broker.ts')
 })('runBroker')
 const brokerId = integerArgument(0, BROKER_ID_MAX)
