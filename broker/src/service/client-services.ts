@@ -196,16 +196,8 @@ export class ClientServices {
     this.errors = new LeaderErrors(options)
     this.#errorDelay = new LeaderErrorDelay(this.errors, isServing, cluster, clock)
     const { errors, access, quotas } = this
-    const shared = {
-      ...options,
-      ...settings,
-      access,
-      quotas,
-      isServing,
-      assertStarted: () => this.#assertStarted(),
-      errors,
-      errorDelay: this.#errorDelay,
-    }
+    const readiness = { isServing, assertStarted: () => this.#assertStarted() }
+    const shared = { ...options, ...settings, ...readiness, access, quotas, errors, errorDelay: this.#errorDelay }
     this.produce = new ProduceApi(shared)
     this.restore = new RestoreApi(shared)
     this.addresses = new BrokerAddresses(options.brokerId, settings.rack, options.image)
@@ -240,13 +232,8 @@ export class ClientServices {
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
     this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings })
     this.redrives = new RedriveApi(withQueues)
-    this.queues = new QueueApi({
-      ...withQueues,
-      delayedJobs: this.delayedJobs,
-      host: queueHost,
-      answers: jobResponses,
-      queueTopics,
-    })
+    const { delayedJobs } = this
+    this.queues = new QueueApi({ ...withQueues, delayedJobs, host: queueHost, jobResponses, queueTopics })
     this.jobs = new JobApi({ ...withQueues, queues: this.queues })
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
@@ -284,7 +271,7 @@ export class ClientServices {
     })
     const queues = new QueueHost({
       ...parts,
-      answers: jobResponses,
+      jobResponses,
       deadLetterAccess: this.#deadLetterAccess,
       deadLetters,
       delayed,
@@ -301,7 +288,7 @@ export class ClientServices {
       coordinators,
       read: (request, signal) => fetch.fetchInternal(request, signal),
     })
-    serveJobRequests({ ...parts, queues, answers: jobResponses })
+    serveJobRequests({ ...parts, queues, jobResponses })
     serveBackupRequests({ ...parts, queues, delayed })
     return queues
   }

@@ -58,7 +58,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return answer === null ? {} : { value: answer }
   })
   server.unary(QueuesService.answerJob, async (request, context) => {
-    await queues.answers.answer(context, request.queue, jobResponseOf(request))
+    await queues.jobResponses.answer(context, request.queue, jobResponseOf(request))
     return {}
   })
   server.unary(QueuesService.describeQueue, async ({ queue, group }, context) => {

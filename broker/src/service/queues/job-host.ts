@@ -7,10 +7,10 @@ import type { QueueHost } from './queue-host.ts'
 export interface JobHostOptions {
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly queues: Pick<QueueHost, 'open'>
-  readonly answers: Pick<JobResponses, 'failed'>
+  readonly jobResponses: Pick<JobResponses, 'failed'>
 }
 
-export function serveJobRequests({ requests, queues, answers }: JobHostOptions): void {
+export function serveJobRequests({ requests, queues, jobResponses }: JobHostOptions): void {
   requests.serve(LIST_JOBS, async (request) => (await queues.open(request)).listJobs(request))
   requests.serve(FIND_JOB, async (request) => (await queues.open(request)).findJob(request.jobId))
   requests.serve(REMOVE_JOB, async (request) => {
@@ -21,7 +21,7 @@ export function serveJobRequests({ requests, queues, answers }: JobHostOptions):
     await queue.begin()
     const isRemoved = await queue.removeJob(positionId(found.job))
     if (isRemoved && request.groupId === request.queue) {
-      void answers.failed(request.queue, found.job.content.headers, 'the job was removed')
+      void jobResponses.failed(request.queue, found.job.content.headers, 'the job was removed')
     }
     return isRemoved
   })

@@ -45,7 +45,7 @@ export interface QueueApiOptions extends TakeSender {
   readonly groups: GroupApi
   readonly queueTopics: QueueTopics
   readonly host: QueueHost
-  readonly answers: JobResponses
+  readonly jobResponses: JobResponses
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
   readonly deadLetterAccess: DeadLetterAccess
@@ -93,12 +93,12 @@ const WAIT_MS_MAX = 300_000
 export class QueueApi {
   readonly #options: QueueApiOptions
   /** Request-reply for jobs whose callers wait for a response. */
-  readonly answers: JobResponses
+  readonly jobResponses: JobResponses
   readonly topics: QueueTopics
 
   constructor(options: QueueApiOptions) {
     this.#options = options
-    this.answers = options.answers
+    this.jobResponses = options.jobResponses
     this.topics = options.queueTopics
   }
 
@@ -114,7 +114,7 @@ export class QueueApi {
     const topic = await this.topics.find(request.queue)
     const partition = topic?.configs.get('queue.priorities') === 'yes' ? PRIORITIES.normal : null
     const call = (): Promise<Buffer | null> =>
-      whileAuthorized(context, this.answers.request(context, request, partition)).catch(markInFlight)
+      whileAuthorized(context, this.jobResponses.request(context, request, partition)).catch(markInFlight)
     return await quotas.meterRead(context, call, (response) => response?.length ?? 0)
   }
 

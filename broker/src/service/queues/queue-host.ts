@@ -48,7 +48,7 @@ export interface QueueHostOptions
   readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
   readonly deadLetters: DeadLetters
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  readonly answers: Pick<JobResponses, 'failed'>
+  readonly jobResponses: Pick<JobResponses, 'failed'>
   readonly doneJobs: DoneJobs
   readonly openQueues: Pick<OpenQueues, 'add'>
   readonly delayed: DelayedJobs
@@ -127,7 +127,7 @@ export class QueueHost {
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; NOT_COORDINATOR and others of the coordinator; those of {@link Queue.open}. */
   async open({ queue: name, groupId }: QueueName): Promise<Queue> {
-    const { coordinator, lookup, deadLetters, answers, read, warn, clock } = this.#options
+    const { coordinator, lookup, deadLetters, jobResponses, read, warn, clock } = this.#options
     const followed = await lookup.topic(name)
     const { topicId, partitions, configs } = followed
     const active = coordinator.activeOf(groupId)
@@ -158,7 +158,7 @@ export class QueueHost {
         const { partition, offset } = dead.delivery
         await deadLetters.add({ queue: name, groupId, id: `${topicId}/${partition}@${offset}`, dead, content })
         // Only the queue's own group responds to callers; other groups process copies of the job.
-        if (groupId === name) void answers.failed(name, content.headers, dead.reason)
+        if (groupId === name) void jobResponses.failed(name, content.headers, dead.reason)
       },
       onDiscarded: this.#discardReporter({ queue: name, groupId }),
     }).then((opened) => this.#options.openQueues.add(active, groupId, topicId, opened))
@@ -182,10 +182,10 @@ export class QueueHost {
 
   /** Logs only one warning each time the queue is opened, because every record of a topic may fail. */
   #discardReporter({ queue, groupId }: QueueName): (job: DeadJob) => void {
-    const { answers, warn } = this.#options
+    const { jobResponses, warn } = this.#options
     let hasWarned = false
     return ({ delivery, content, reason }) => {
-      if (groupId === queue && content !== null) void answers.failed(queue, content.headers, reason)
+      if (groupId === queue && content !== null) void jobResponses.failed(queue, content.headers, reason)
       if (hasWarned) return
       hasWarned = true
       const text = `${queue} is not configured as a queue, and a worker of group ${groupId} is not authorized to create or write to ${queue}${DEAD_SUFFIX}`

@@ -105,9 +105,9 @@ export class RecordTail {
     if (!isEndless) this.#ends = ends
     const known = partitions.filter((partition) => this.#positions.get(partition)!.offset !== null)
     if (known.length === 0) return
-    const { answers, release } = await this.#fetch(known, ONE_RECORD, 0)
+    const { responses, release } = await this.#fetch(known, ONE_RECORD, 0)
     release()
-    for (const { error } of answers) if (error !== null && !error.retriable && !isDeleted(error)) throw error
+    for (const { error } of responses) if (error !== null && !error.retriable && !isDeleted(error)) throw error
   }
 
   /** Yields pieces until the client disconnects or the end is reached. Errors: as for {@link begin}. */
@@ -117,20 +117,20 @@ export class RecordTail {
     while (!signal.aborted) {
       const partitions = this.#unfinished()
       if (partitions.length === 0) return
-      const { answers, release } = await this.#fetch(partitions, RESPONSE_LIMITS, this.#ends === null ? WAIT_MS : 0)
+      const { responses, release } = await this.#fetch(partitions, RESPONSE_LIMITS, this.#ends === null ? WAIT_MS : 0)
       try {
-        for (const response of answers) {
+        for (const response of responses) {
           const piece = this.#take(response)
           if (piece !== null) yield piece
         }
       } finally {
         release()
       }
-      const errors = answers.flatMap(({ error }) => (error?.retriable ? error : []))
-      if (answers.length > errors.length) lastSuccessMs = performance.now()
+      const errors = responses.flatMap(({ error }) => (error?.retriable ? error : []))
+      if (responses.length > errors.length) lastSuccessMs = performance.now()
       else if (this.#ends !== null && performance.now() - lastSuccessMs > FAILING_MS_MAX && errors.length > 0)
         throw errors[0]!
-      if (errors.length > 0 || answers.length === 0) await pause(RETRY_MS)
+      if (errors.length > 0 || responses.length === 0) await pause(RETRY_MS)
     }
   }
 
@@ -163,14 +163,14 @@ export class RecordTail {
     for (const partition of partitions) this.#positions.set(partition, LATEST)
     for (;;) {
       const missing = partitions.filter((partition) => !ends.has(partition))
-      const { answers, release } = await this.#fetch(missing, ONE_RECORD, 0)
+      const { responses, release } = await this.#fetch(missing, ONE_RECORD, 0)
       release()
-      for (const { partition, error, nextOffset } of answers) {
+      for (const { partition, error, nextOffset } of responses) {
         if (error !== null && !error.retriable) throw error
         if (error === null && nextOffset >= 0) ends.set(partition, nextOffset)
       }
       if (ends.size === partitions.length || this.#request.isEndless || this.#context.signal.aborted) return ends
-      const failure = answers.find(({ error }) => error !== null)?.error ?? null
+      const failure = responses.find(({ error }) => error !== null)?.error ?? null
       if (performance.now() > untilMs && failure !== null) throw failure
       await pause(RETRY_MS)
     }
@@ -181,7 +181,7 @@ export class RecordTail {
     partitions: readonly number[],
     limits: RecordLimits,
     maxWaitMs: number,
-  ): Promise<{ readonly answers: readonly PartitionRecords[]; readonly release: () => void }> {
+  ): Promise<{ readonly responses: readonly PartitionRecords[]; readonly release: () => void }> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
     const held = new AbortController()
     const release = (): void => {
@@ -196,12 +196,12 @@ export class RecordTail {
     try {
       const context = { connection, principal, clientId, deadlineMs, signal: held.signal }
       const request = { queries, limits, maxWaitMs, isReplay: !isEndless, isProbe: limits === ONE_RECORD }
-      return { answers: await this.#options.fetch(context, request), release }
+      return { responses: await this.#options.fetch(context, request), release }
     } catch (error) {
       release()
       // The client is over its quota, or fetch memory is temporarily exhausted.
       if (!isStratalogError(error) || !error.retriable || limits === ONE_RECORD) throw error
-      return { answers: [], release }
+      return { responses: [], release }
     }
   }
 

@@ -60,7 +60,7 @@ test('a replica that differs, is short, or is gone is reported', async () => {
       6,
     )
     assert.equal(problems.filter((problem) => problem.includes('differs')).length, 3)
-    assert.ok(problems.some((problem) => problem.includes('offset 2 of 6')))
+    assert.ok(problems.some((problem) => problem.includes('offset 2 (high watermark 6)')))
     assert.ok(problems.some((problem) => problem.includes('the directory is missing')))
   })
 })
@@ -69,6 +69,6 @@ test('the first replica is checked too', async () => {
   await replicas([{ 0: [A] }, { 0: [A, B, C] }], async (folders) => {
     const { problems } = await compareReplicas(folders, 6)
     assert.equal(problems.length, 1)
-    assert.match(problems[0]!, /no batch at offset 2 of 6: the log ends/)
+    assert.match(problems[0]!, /no batch at offset 2 \(high watermark 6\): the log ends/)
   })
 })
