@@ -16,15 +16,15 @@ export function offsetsOf<K, V>(item: Item<K, V>): { offset: number; nextOffset:
     : { offset: item.offset, nextOffset: item.offset + 1 }
 }
 
-/** @param onSettled called when a record is no longer being processed. */
+/** @param onProcessingEnded called when a record is no longer being processed. */
 export function createTracker(
   core: SubscriptionState,
   state: PartitionState,
   start: CommitPosition,
-  onSettled?: () => void,
+  onProcessingEnded?: () => void,
 ): OffsetTracker {
   state.tracker = new OffsetTracker(start, {
-    onSettled,
+    onProcessingEnded,
     onLateFinish: ({ offset }) => state.returned.remove(offset),
     onAbandoned: (entry) => {
       const { item, offset, generation } = entry

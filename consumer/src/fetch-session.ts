@@ -29,7 +29,7 @@ export class FetchSession {
   hasResponded = false
   readonly openedMs: number = performance.now()
 
-  /** Errors: CLIENT_CLOSED, thrown. */
+  /** Throws CLIENT_CLOSED if the client is closed. */
   constructor(client: Client, id: number, address: BrokerAddress, handlers: SessionHandlers) {
     this.id = id
     this.address = address

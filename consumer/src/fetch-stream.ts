@@ -50,7 +50,7 @@ export class FetchStream {
   #dataConnection: DataConnection | null = null
   #isUpgraded = false
 
-  /** Errors: CLIENT_CLOSED, thrown. */
+  /** Throws CLIENT_CLOSED if the client is closed. */
   constructor(client: Client, broker: BrokerAddress, handlers: FetchStreamHandlers) {
     this.#client = client
     this.#broker = broker
@@ -142,6 +142,7 @@ export class FetchStream {
   /** Switches to the data connection. Called when the broker has sent its last response on the gRPC stream. */
   #upgrade(): void {
     this.#isUpgraded = true
+    // The broker stays suspect until the data connection delivers its first response.
     this.#suspectBrokers.add(this.#name)
     if (this.#dataConnection === null) this.#fail(new StratalogError('NETWORK_EXCEPTION'))
     else this.#dataConnection.begin()

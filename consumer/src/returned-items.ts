@@ -1,7 +1,6 @@
 /**
- * The returned items of one partition. An item is returned when a loop exits at a record or batch without processing
- * it. Returned items are redelivered in offset order, before the partition's other records. Each retains its batch in
- * memory.
+ * Records or batches of one partition that were put back because the application's loop exited without processing
+ * them. They are redelivered in offset order, before the partition's other records. Each retains its batch in memory.
  */
 export class ReturnedItems<T> {
   readonly #byOffset = new Map<number, T>()

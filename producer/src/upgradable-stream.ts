@@ -41,7 +41,7 @@ export class UpgradableStream implements ProduceStream {
   #isUpgraded = false
   #isFull = false
 
-  /** Errors: CLIENT_CLOSED, thrown. */
+  /** Throws CLIENT_CLOSED if the client is closed. */
   constructor(client: Client, broker: BrokerAddress, handlers: ProduceHandlers) {
     this.#client = client
     this.#handlers = handlers

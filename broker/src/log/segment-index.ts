@@ -82,7 +82,7 @@ class IndexFile<Entry> {
     return this.#path
   }
 
-  /** Size of the trusted part of the file; null for a sealed segment until {@link settle}. */
+  /** Size of the trusted part of the file; null for a sealed segment until {@link loadPersistedCount}. */
   get persistedBytes(): number | null {
     return this.#persistedCount === null ? null : this.#persistedCount * this.#format.sizeBytes
   }
@@ -97,7 +97,7 @@ class IndexFile<Entry> {
 
   /** Writes new entries to the file, truncates it after them, and syncs. May be repeated after an error. */
   async persist(): Promise<void> {
-    await this.#write(this.#tailBytes(), (await this.settle()) * this.#format.sizeBytes)
+    await this.#write(this.#tailBytes(), (await this.loadPersistedCount()) * this.#format.sizeBytes)
   }
 
   /**
@@ -115,7 +115,7 @@ class IndexFile<Entry> {
   }
 
   /** Returns the number of trusted entries in the file, and counts them first if necessary. */
-  async settle(): Promise<number> {
+  async loadPersistedCount(): Promise<number> {
     this.#persistedCount ??= (await this.#persistedBytes()).length / this.#format.sizeBytes
     return this.#persistedCount
   }

@@ -21,7 +21,10 @@ import { AbortedIndex, OffsetIndex, TimeIndex } from './segment-index.ts'
 
 export interface ReadStart {
   readonly position: number
-  /** lastOffset of the batch at `position` according to the index; null if its base offset is known. */
+  /**
+   * The anchor: the last offset of the batch at `position`, from the offset index. Null if the read starts at the
+   * start of the segment, or if `baseOffset` is given.
+   */
   readonly anchorLastOffset: number | null
   /**
    * Base offset of the batch at `position`, if an earlier read ended there. If absent, the base offset comes from the
@@ -110,7 +113,7 @@ export class Segment {
 
   /**
    * Restores a sealed segment from a checkpoint, without I/O.
-   * @param nowMs the time of its records if none is stored.
+   * @param nowMs used as `newestMs` if the checkpoint has neither that nor a seal time.
    */
   static sealed(directory: string, sealed: SealedSegment, openFiles: OpenFileCache, nowMs: number): Segment {
     const { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs, cleaned } = sealed
@@ -133,7 +136,10 @@ export class Segment {
     return new Segment(directory, openFiles, state, 0)
   }
 
-  /** The trusted part of a segment that recovery scans. @param nowMs as for {@link Segment.sealed}. */
+  /**
+   * Restores the part of a segment before `scan`, which needs no verification. Recovery scans the rest.
+   * @param nowMs as for {@link Segment.sealed}.
+   */
   static trusted(directory: string, scan: ScanStart, openFiles: OpenFileCache, nowMs: number): Segment {
     const newestMs = scan.newestMs === undefined && scan.position > 0 ? nowMs : (scan.newestMs ?? null)
     return new Segment(directory, openFiles, { ...scan, newestMs }, 0)
@@ -245,12 +251,14 @@ export class Segment {
   /** Whether a sealed segment that is large enough to need an index has an empty or missing one. */
   async lacksIndex(): Promise<boolean> {
     if (this.sealedAtMs === null || this.sizeBytes < INDEXED_BYTES_MIN) return false
-    return (await this.offsetIndex.settle()) === 0 && (await this.offsetIndex.last()) === null
+    return (await this.offsetIndex.loadPersistedCount()) === 0 && (await this.offsetIndex.last()) === null
   }
 
   /** Whether a sealed segment has lost its index of aborted transactions. */
   async lacksAbortedIndex(): Promise<boolean> {
-    return this.sealedAtMs !== null && this.#abortedIndex !== null && (await this.#abortedIndex.settle()) === 0
+    return (
+      this.sealedAtMs !== null && this.#abortedIndex !== null && (await this.#abortedIndex.loadPersistedCount()) === 0
+    )
   }
 
   /** Replaces the indexes with those of `fresh`, which was built from this segment's log file. */
@@ -275,7 +283,7 @@ export class Segment {
 
   /**
    * Persists the index entries that remain after {@link rewindTo}. This must precede the checkpoint, because recovery
-   * reads only from the scan start and would miss earlier markers.
+   * reads only from the scan start and would not index the abort markers before it.
    */
   async persistKeptIndexes(): Promise<void> {
     await this.offsetIndex.persistTail()
@@ -314,14 +322,14 @@ export class Segment {
       segmentBaseOffset: this.baseOffset,
       offset: this.endOffset,
       position: this.sizeBytes,
-      offsetIndexCount: await this.offsetIndex.settle(),
-      timeIndexCount: await this.timeIndex.settle(),
+      offsetIndexCount: await this.offsetIndex.loadPersistedCount(),
+      timeIndexCount: await this.timeIndex.loadPersistedCount(),
       maxTimestamp: this.maxTimestamp,
       maxTimestampOffset: this.maxTimestampOffset,
       lastIndexedTimestamp: (await this.timeIndex.last())?.timestamp ?? -1,
       firstAppendMs: this.firstAppendMs,
       newestMs: this.newestMs,
-      ...(this.#abortedIndex === null ? {} : { abortedIndexCount: await this.#abortedIndex.settle() }),
+      ...(this.#abortedIndex === null ? {} : { abortedIndexCount: await this.#abortedIndex.loadPersistedCount() }),
       ...this.#describeAborted(),
     }
   }
@@ -331,8 +339,8 @@ export class Segment {
    * the file and adds the remaining batches after the boundary again.
    */
   async rewindTo(endOffset: Offset, position: number): Promise<void> {
-    await this.offsetIndex.settle()
-    await this.timeIndex.settle()
+    await this.offsetIndex.loadPersistedCount()
+    await this.timeIndex.loadPersistedCount()
     await this.offsetIndex.truncateTo(endOffset)
     await this.timeIndex.truncateTo(endOffset)
     await this.#abortedIndex?.truncateTo(endOffset)
@@ -342,7 +350,7 @@ export class Segment {
     this.sealedAtMs = null
     this.maxTimestamp = newest?.timestamp ?? -1
     this.maxTimestampOffset = newest?.lastOffset ?? this.baseOffset
-    // The batch at an index boundary gets a new entry.
+    // Forces an index entry for the next batch, unless it is the segment's first.
     this.#bytesSinceIndexEntry = position === 0 ? 0 : Number.MAX_SAFE_INTEGER
     if (position === 0) {
       this.firstAppendMs = null
@@ -351,6 +359,7 @@ export class Segment {
     }
   }
 
+  /** Removes the segment's files from the open-file and index caches. */
   forget(): void {
     this.#openFiles.forget(this.logPath)
     this.offsetIndex.forget()

@@ -17,8 +17,8 @@ export const REMEMBERED_COMMAND_COUNT = 1000
 export type PartitionImage = PartitionRecord
 
 /**
- * How long an announced topic may be missing from the metadata before it counts as deleted. A leader can announce a new
- * topic before this broker has received its metadata.
+ * How long a topic that another broker refers to may be missing from this broker's metadata before it counts as
+ * deleted. A leader can name a new topic before this broker has received its metadata.
  */
 export const TOPIC_DELETED_AFTER_MS = 60_000
 

@@ -34,7 +34,7 @@ export class GroupPartition {
    */
   interruption: Interruption | null = null
   /** Whether `onAssigned` has been called for the partition. */
-  isAnnounced = false
+  wasOnAssignedCalled = false
   /** Whether `onAssigned` has returned, so that records may be delivered. */
   isReady = false
   /** Completes when `onAssigned` has returned, or will not be called. */
@@ -42,12 +42,12 @@ export class GroupPartition {
   readonly #leaving = new AbortController()
   readonly #lost = new AbortController()
   readonly #settled = new ChangeSignal()
-  readonly #onSettled: ((partition: GroupPartition) => void) | undefined
+  readonly #onProcessingEnded: ((partition: GroupPartition) => void) | undefined
 
-  /** @param onSettled called when a record is no longer being processed. */
-  constructor(topicPartition: MemberPartition, onSettled?: (partition: GroupPartition) => void) {
+  /** @param onProcessingEnded called when a record is no longer being processed. */
+  constructor(topicPartition: MemberPartition, onProcessingEnded?: (partition: GroupPartition) => void) {
     this.topicPartition = topicPartition
-    this.#onSettled = onSettled
+    this.#onProcessingEnded = onProcessingEnded
     this.key = partitionKey(topicPartition)
   }
 
@@ -71,7 +71,7 @@ export class GroupPartition {
     this.state = state
     this.tracker = createTracker(core, state, start, () => {
       this.#settled.notify()
-      this.#onSettled?.(this)
+      this.#onProcessingEnded?.(this)
     })
   }
 

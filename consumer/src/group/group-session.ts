@@ -53,7 +53,9 @@ export class GroupSession<K, V> {
       (effect) => this.#onEffect(effect),
       () => this.stalledHandlers.stalls(),
     )
-    this.handover = new PartitionHandover(context, this.member, this.ended, (partition) => this.#onSettled(partition))
+    this.handover = new PartitionHandover(context, this.member, this.ended, (partition) =>
+      this.#onProcessingEnded(partition),
+    )
   }
 
   get commits(): GroupCommits {
@@ -132,7 +134,7 @@ export class GroupSession<K, V> {
     }
   }
 
-  #onSettled({ state, tracker }: GroupPartition): void {
+  #onProcessingEnded({ state, tracker }: GroupPartition): void {
     if (state === null || tracker === null) return
     if (state.onlyReturned && tracker.unfinishedCount <= UNFINISHED_MAX / 2) {
       this.#context.core.setOnlyReturned(state, false)

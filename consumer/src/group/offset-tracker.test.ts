@@ -23,7 +23,7 @@ describe('the offsets of a partition', () => {
     let settledCount = 0
     const left: DeliveredEntry[] = []
     const tracker = new OffsetTracker(START, {
-      onSettled: () => settledCount++,
+      onProcessingEnded: () => settledCount++,
       onAbandoned: (each) => left.push(each),
     })
     const entry = tracker.deliver(10, 11, 4, 0)

@@ -35,7 +35,7 @@ export interface ReadPosition {
 /** The tracker's event callbacks, which are called synchronously. */
 export interface TrackerListener {
   /** Called when an entry is no longer being processed. */
-  readonly onSettled?: (() => void) | undefined
+  readonly onProcessingEnded?: (() => void) | undefined
   /** Called when a loop exits at this entry, which must then be redelivered. */
   readonly onAbandoned?: ((entry: DeliveredEntry) => void) | undefined
   /** Called when an abandoned entry is processed after all. `entry.offset` is the same as it was in `onAbandoned`. */
@@ -217,7 +217,7 @@ export class OffsetTracker {
     this.#commitPosition = start
     this.#confirmedOffset = 0
     this.#processing.clear()
-    this.#listener.onSettled?.()
+    this.#listener.onProcessingEnded?.()
   }
 
   settled(entry: DeliveredEntry, wasAbandoned: boolean): void {
@@ -228,7 +228,7 @@ export class OffsetTracker {
       entry.finishBelow(this.#confirmedOffset)
     }
     this.#advance()
-    if (wasProcessing) this.#listener.onSettled?.()
+    if (wasProcessing) this.#listener.onProcessingEnded?.()
   }
 
   finishPart(entry: DeliveredEntry, offset: number): void {

@@ -48,7 +48,7 @@ export class PartitionHandover {
   readonly #context: GroupContext
   readonly #member: MemberDriver
   readonly #ended: AbortSignal
-  readonly #onSettled: (partition: GroupPartition) => void
+  readonly #onProcessingEnded: (partition: GroupPartition) => void
   /** Partitions by their `partitionKey`. */
   readonly #partitions = new Map<string, GroupPartition>()
   readonly #byState = new Map<PartitionState, GroupPartition>()
@@ -59,18 +59,18 @@ export class PartitionHandover {
   #lastHook: Promise<void> = Promise.resolve()
 
   /**
-   * @param ended aborted when the member has left. @param onSettled called when a record is no longer being processed.
+   * @param ended aborted when the member has left. @param onProcessingEnded called when a record is no longer being processed.
    */
   constructor(
     context: GroupContext,
     member: MemberDriver,
     ended: AbortSignal,
-    onSettled: (partition: GroupPartition) => void,
+    onProcessingEnded: (partition: GroupPartition) => void,
   ) {
     this.#context = context
     this.#member = member
     this.#ended = ended
-    this.#onSettled = onSettled
+    this.#onProcessingEnded = onProcessingEnded
     this.commits = new GroupCommits(member, this.#partitions, context.emit)
     this.starts = new StartOffsets(member, context.options, context.onOutOfRange)
   }
@@ -119,7 +119,9 @@ export class PartitionHandover {
   }
 
   assign(topicPartitions: readonly MemberPartition[]): void {
-    const partitions = topicPartitions.map((topicPartition) => new GroupPartition(topicPartition, this.#onSettled))
+    const partitions = topicPartitions.map(
+      (topicPartition) => new GroupPartition(topicPartition, this.#onProcessingEnded),
+    )
     for (const partition of partitions) this.#partitions.set(partition.key, partition)
     const starting = this.starts.locate(partitions, (located) => this.#start(located), this.#ended)
     starting.catch((error: unknown) => {
@@ -142,7 +144,7 @@ export class PartitionHandover {
   async release(topicPartitions: readonly MemberPartition[]): Promise<void> {
     const { options, emit } = this.#context
     const partitions = this.#owned(topicPartitions)
-    const names = partitions.filter(({ isAnnounced }) => isAnnounced).map(({ name }) => name)
+    const names = partitions.filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled).map(({ name }) => name)
     if (names.length > 0) await this.#tryHook('onRevoked', async () => options.hooks.onRevoked?.(names))
     // Exclude partitions that were lost while the hook ran.
     const released = partitions.filter((partition) => this.#partitions.get(partition.key) === partition)
@@ -166,7 +168,7 @@ export class PartitionHandover {
     }
     const { group, memberId } = this.#member
     client.options.logger.warn({ group, memberId, partitions: partitions.map(({ name }) => name) }, reason.message)
-    const names = partitions.filter(({ isAnnounced }) => isAnnounced).map(({ name }) => name)
+    const names = partitions.filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled).map(({ name }) => name)
     if (names.length === 0) return
     const onLostCall = this.#tryHook('onLost', async () => options.hooks.onLost?.(names, reason))
     void onLostCall.then(() => emit('lost', { partitions: names, reason }))
@@ -229,7 +231,7 @@ export class PartitionHandover {
       await this.#runHook(async () => {
         const partitions = started.filter(({ leaving }) => !leaving.aborted)
         if (partitions.length === 0) return
-        for (const partition of partitions) partition.isAnnounced = true
+        for (const partition of partitions) partition.wasOnAssignedCalled = true
         const names = partitions.map(({ name }) => name)
         await options.hooks.onAssigned?.(names, control)
         if (!options.autoCommit && options.from?.kind === 'latest') this.commits.commitStarts(partitions)
@@ -245,7 +247,7 @@ export class PartitionHandover {
     } catch (cause) {
       onFailed(new StratalogError('HANDLER_FAILED', `onAssigned failed: ${messageOf(cause)}`, { cause }))
     } finally {
-      for (const { started: milestone } of started) milestone.finish()
+      for (const partition of started) partition.started.finish()
       this.assigned.notify()
     }
   }
@@ -256,6 +258,7 @@ export class PartitionHandover {
       await partition.started.done
       await partition.whenIdle()
     } else {
+      // Revoked before it started. Committing the resolved `latest` offset keeps the next owner from skipping records.
       const start = await this.starts.latestOf(partition, this.#ended)
       if (start !== null) await this.commits.commit(() => [commitOf(partition, start)], LAST_COMMIT_TIMEOUT_MS)
     }

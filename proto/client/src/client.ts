@@ -184,7 +184,7 @@ export class Client implements AsyncDisposable, RpcCaller {
    * the broker streams: write the request, then `end()`.
    *
    * @param handlers `onEnd` is called exactly once unless the caller closes the stream.
-   * Errors: CLIENT_CLOSED, thrown; everything else goes to `onEnd`.
+   * Throws CLIENT_CLOSED if the client is closed. All other errors go to `onEnd`.
    */
   openStream<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,

@@ -13,7 +13,7 @@ import { jointVoteResult, reachedByMajority, type VoteResult } from './quorum.ts
 
 const NONE: readonly Progress[] = []
 const NO_NODES: readonly NodeId[] = []
-const NO_FRESH: ReadonlySet<NodeId> = new Set()
+const NO_RESET_IDS: ReadonlySet<NodeId> = new Set()
 /** Reusable buffer; its contents are valid only within one call. */
 const SCRATCH: number[] = []
 
@@ -29,7 +29,7 @@ export class Tracker {
   #leading = false
   #incoming: readonly Progress[] = NONE
   #outgoing: readonly Progress[] = NONE
-  /** Members that the caller has reported as lost. */
+  /** Members that the application has reported as unreachable, with `peerLost`. */
   #lost: readonly NodeId[] = NO_NODES
 
   constructor(confState: ConfState, inflightCountMax: number, inflightBytesMax: number) {
@@ -71,7 +71,7 @@ export class Tracker {
   /** Creates the members' progress when this node becomes leader. It knows only its own log, which ends at `logEnd`. */
   startLeading(logEnd: Position): void {
     this.#leading = true
-    this.#trackMembers(NO_FRESH, logEnd)
+    this.#trackMembers(NO_RESET_IDS, logEnd)
     for (const peer of this.members) peer.reset(logEnd)
   }
 
@@ -85,21 +85,21 @@ export class Tracker {
 
   /**
    * Switches to `confState` and keeps the progress of remaining members.
-   * @param fresh members whose progress is reset.
+   * @param resetIds members whose progress is reset.
    * @param probeFrom the position at which new members are first probed.
    */
-  configure(confState: ConfState, fresh: ReadonlySet<NodeId>, probeFrom: Position): void {
+  configure(confState: ConfState, resetIds: ReadonlySet<NodeId>, probeFrom: Position): void {
     this.confState = confState
-    if (this.#lost.length > 0) this.#lost = this.#lost.filter((id) => this.has(id) && !fresh.has(id))
-    if (this.#leading) this.#trackMembers(fresh, probeFrom)
+    if (this.#lost.length > 0) this.#lost = this.#lost.filter((id) => this.has(id) && !resetIds.has(id))
+    if (this.#leading) this.#trackMembers(resetIds, probeFrom)
   }
 
-  #trackMembers(fresh: ReadonlySet<NodeId>, probeFrom: Position): void {
+  #trackMembers(resetIds: ReadonlySet<NodeId>, probeFrom: Position): void {
     const { confState } = this
     const members: Progress[] = []
     for (const id of this.ids) {
       const learner = confState.learners.includes(id)
-      let progress = fresh.has(id) ? undefined : this.get(id)
+      let progress = resetIds.has(id) ? undefined : this.get(id)
       if (progress === undefined) {
         progress = new Progress(id, probeFrom, learner, new Inflights(this.#inflightCountMax, this.#inflightBytesMax))
       }
@@ -121,19 +121,19 @@ export class Tracker {
     return Math.min(incoming, reachedByMajority(this.#matches(this.#outgoing)))
   }
 
-  /** Read round that a majority (of both halves) has confirmed; the leader `self` confirms everything. */
+  /** The highest read round that a quorum has confirmed. The leader `self` counts as confirming every round. */
   confirmedReadRound(self: NodeId): number {
     const incoming = reachedByMajority(this.#readRounds(this.#incoming, self))
     if (this.#outgoing.length === 0) return incoming
     return Math.min(incoming, reachedByMajority(this.#readRounds(this.#outgoing, self)))
   }
 
-  /** Whether a majority (of both halves) has responded since the last quorum check. */
+  /** Whether a quorum has responded since the last check. In a joint configuration, both voter sets need a majority. */
   quorumActive(): boolean {
     return isMajority(this.#incoming, isActive) && isMajority(this.#outgoing, isActive)
   }
 
-  /** Whether the members not reported as lost are a majority (of both halves). */
+  /** Whether the members that are not reported as unreachable form a quorum. */
   quorumReachable(): boolean {
     const isReachable = (id: NodeId): boolean => !this.isLost(id)
     return isMajority(this.confState.voters, isReachable) && isMajority(this.confState.votersOutgoing, isReachable)
@@ -144,7 +144,7 @@ export class Tracker {
     return this.confState.voters.length === 1 && this.confState.votersOutgoing.length === 0
   }
 
-  /** Only the first response of a voter counts. */
+  /** Only the first response of a voter counts. A provisional vote is recorded with `granted` false. */
   recordVote(id: NodeId, granted: boolean, provisional: boolean): void {
     if (this.votes.has(id)) return
     this.#votes ??= new Map()

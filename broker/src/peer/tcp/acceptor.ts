@@ -73,7 +73,7 @@ export class Acceptor {
         onReady: (socket, certificate) => this.#accept(socket, certificate, context),
         onRefused: ({ remoteAddress, remotePort }, reason) => {
           const remote = `${remoteAddress ?? '?'}:${remotePort ?? '?'}`
-          context.refusals.warn('refused a connection of a broker', reason, { remote })
+          context.rejections.warn('refused a connection of a broker', reason, { remote })
         },
       },
       context.limits.handshakeTimeoutMs,
@@ -107,7 +107,7 @@ export class Acceptor {
     socket.on('error', () => socket.destroy())
     if (this.#sockets.size >= this.#connectionsMax) {
       socket.destroy()
-      this.#context?.refusals.warn('refused a connection', `${this.#connectionsMax} are open already`, {})
+      this.#context?.rejections.warn('refused a connection', `${this.#connectionsMax} are open already`, {})
       return
     }
     this.#sockets.add(socket)

@@ -222,7 +222,7 @@ export class IncomingConnection {
   #refuse(refusal: Rejection, peer: PeerIdentity | null = null): void {
     const { reason, code } = refusal
     const details = { remote: this.#connection.remote, ...(peer === null ? {} : { peer }) }
-    this.#context.refusals.warn('refused a connection of a broker', reason, details)
+    this.#context.rejections.warn('refused a connection of a broker', reason, details)
     if (peer !== null && code === 'INCONSISTENT_CLUSTER_ID') {
       this.#context.listener.onForeignPeer?.({
         brokerId: peer.brokerId,
@@ -237,7 +237,7 @@ export class IncomingConnection {
   #onClosed(reason: string): void {
     this.#cancelTimeout()
     if (this.#peer === null && reason !== REFUSED && reason !== STOPPING) {
-      this.#context.refusals.warn('dropped a connection without a handshake', reason, {
+      this.#context.rejections.warn('dropped a connection without a handshake', reason, {
         remote: this.#connection.remote,
       })
     } else if (this.#peer !== null && this.#channel !== 'request') {

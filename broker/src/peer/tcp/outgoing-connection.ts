@@ -9,7 +9,7 @@ import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress, PeerIdentity } from '../peer-network.ts'
 import { AdaptivePingTimeout } from './adaptive-ping-timeout.ts'
 import { FrameConnection } from './frame-connection.ts'
-import { helloFrame, type PeerContext, refusalIn } from './peer-context.ts'
+import { decodeRejection, helloFrame, type PeerContext } from './peer-context.ts'
 
 export interface DialTarget {
   readonly address: PeerAddress
@@ -162,7 +162,7 @@ export class OutgoingConnection {
     if (frame.kind === 'hello') {
       this.#onHello(frame.hello)
     } else if (frame.kind === 'refusal') {
-      this.#refuse(refusalIn(frame))
+      this.#refuse(decodeRejection(frame))
     } else if (this.#peer !== null && (frame.kind === 'answer' || frame.kind === 'error')) {
       this.#listener.onResponse(frame)
     } else if (frame.kind === 'pong') {

@@ -28,7 +28,7 @@ export interface PeerContext {
   readonly limits: PeerLimits
   readonly stats: PeerStats
   readonly logger: Logger
-  readonly refusals: RejectionLog
+  readonly rejections: RejectionLog
 }
 
 export function helloFrame(context: PeerContext, channel: ChannelKind | null): PeerFrame {
@@ -39,7 +39,7 @@ export function helloFrame(context: PeerContext, channel: ChannelKind | null): P
 }
 
 /** Decodes the rejection in a peer's frame. An unknown code becomes BROKER_NOT_AVAILABLE. */
-export function refusalIn(frame: Extract<PeerFrame, { kind: 'refusal' }>): Rejection {
+export function decodeRejection(frame: Extract<PeerFrame, { kind: 'refusal' }>): Rejection {
   const code = Object.hasOwn(ERRORS, frame.code) ? (frame.code as ErrorName) : 'BROKER_NOT_AVAILABLE'
-  return { reason: `it refuses: ${frame.reason}`, code }
+  return { reason: `rejected by the peer: ${frame.reason}`, code }
 }

@@ -90,7 +90,7 @@ export class PeerLink {
       onUp: (peer) => {
         wasUp = true
         this.#failures = 0
-        this.#context.refusals.clear()
+        this.#context.rejections.clear()
         const protocolVersion = this.#session?.protocolVersion
         const details = { peerId: peer.brokerId, ...this.#address, release: peer.version, protocolVersion }
         this.#context.logger.info(details, 'connected with a broker')
@@ -120,7 +120,7 @@ export class PeerLink {
     if (code === 'BROKER_DECOMMISSIONED') this.#context.listener.onDecommissioned?.(this.brokerId)
     const details = { peerId: this.brokerId, ...this.#address }
     if (wasUp) this.#context.logger.warn({ ...details, reason }, 'the connection with a broker broke')
-    else this.#context.refusals.warn(`cannot connect with broker ${this.brokerId}`, reason, details)
+    else this.#context.rejections.warn(`cannot connect with broker ${this.brokerId}`, reason, details)
   }
 
   #retryNow(): void {

@@ -69,10 +69,10 @@ export class TcpPeers implements PeerNetwork {
   static async start(options: TcpPeersOptions): Promise<TcpPeers> {
     const { host, port, identity, logger, random, clock = SYSTEM_CLOCK, sockets = PLAIN_SOCKETS } = options
     const limits = { ...PEER_LIMITS, ...options.limits }
-    const refusals = new RejectionLog(logger)
+    const rejections = new RejectionLog(logger)
     const acceptor = new Acceptor(limits.connectionsMax)
     const address = await acceptor.listen({ host, port })
-    const baseContext = { identity, logger, random, clock, sockets, limits, refusals, stats: new PeerStats() }
+    const baseContext = { identity, logger, random, clock, sockets, limits, rejections, stats: new PeerStats() }
     return new TcpPeers(baseContext, acceptor, address)
   }
 

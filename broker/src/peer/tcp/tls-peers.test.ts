@@ -197,7 +197,7 @@ test('during a migration to TLS, adjacent modes interoperate and others are reje
         await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), `${step} with ${next}`)
         assert.equal((await one.peers.request(2, 'echo', Buffer.from('x'), TIMEOUT_MS)).toString(), 'x')
       } else if (next === 'required') {
-        await logged(one, /it refuses: it does not use TLS, but this broker requires peer\.tls/)
+        await logged(one, /rejected by the peer: it does not use TLS, but this broker requires peer\.tls/)
         await logged(two, /it does not use TLS/)
       } else {
         await logged(one, /peer\.tls is off on this broker/)

@@ -38,7 +38,7 @@ import { configureConnections, openStreamWindows } from './http2-options.ts'
 import { LocalServerCall } from './local-call.ts'
 import { LocalChannel, type LocalMethod, LocalUnaryCall } from './local-channel.ts'
 import { preAuthInterceptor } from './pre-auth-interceptor.ts'
-import { CONTROL_REQUEST, checkRequestLimits, type RequestLimits } from './request-limits.ts'
+import { checkRequestLimits, DEFAULT_REQUEST_LIMITS, type RequestLimits } from './request-limits.ts'
 
 export interface GrpcServerOptions {
   /** The source of connections. */
@@ -141,7 +141,7 @@ export class GrpcServer {
   unary<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     handler: (request: RequestOut, context: RequestContext) => ResponseIn | Promise<ResponseIn>,
-    limits: RequestLimits = CONTROL_REQUEST,
+    limits: RequestLimits = DEFAULT_REQUEST_LIMITS,
   ): void {
     const meter = this.#meterOf(method.path)
     const handle = async (call: ServerUnaryCall<unknown, ResponseIn>, callback: sendUnaryData<ResponseIn>) => {
@@ -178,7 +178,7 @@ export class GrpcServer {
         guard(() => handler(wellFormed<RequestOut>(call.request), stream))
       })
     }
-    this.#register(method, handle, CONTROL_REQUEST, 'serverStream')
+    this.#register(method, handle, DEFAULT_REQUEST_LIMITS, 'serverStream')
   }
 
   /**
@@ -188,7 +188,7 @@ export class GrpcServer {
   bidirectional<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     handler: (call: EncodedStreamCall<RequestOut, ResponseIn>) => void,
-    limits: RequestLimits = CONTROL_REQUEST,
+    limits: RequestLimits = DEFAULT_REQUEST_LIMITS,
   ): void {
     const meter = this.#meterOf(method.path)
     meter.openStreamCount = 0

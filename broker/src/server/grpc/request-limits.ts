@@ -17,16 +17,16 @@ export interface RequestLimits {
 }
 
 /** The default limits, for methods that carry only names, numbers and settings. */
-export const CONTROL_REQUEST: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 1 }
+export const DEFAULT_REQUEST_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 1 }
 
 /** Throws INVALID_REQUEST for a request beyond its method's limits. Malformed bytes are left to the decoder. */
 export function checkRequestLimits(path: string, bytes: Uint8Array, limits: RequestLimits): void {
   if (bytes.length > limits.bytesMax) {
-    const text = `a request of ${path} has ${bytes.length} bytes; ${limits.bytesMax} are allowed`
+    const text = `the request to ${path} has ${bytes.length} bytes; the limit is ${limits.bytesMax}`
     throw new StratalogError('INVALID_REQUEST', text)
   }
   if (countFields(bytes, 0, bytes.length, limits.depth, limits.fieldCountMax) > limits.fieldCountMax) {
-    throw new StratalogError('INVALID_REQUEST', `a request of ${path} has more than ${limits.fieldCountMax} fields`)
+    throw new StratalogError('INVALID_REQUEST', `the request to ${path} has more than ${limits.fieldCountMax} fields`)
   }
 }
 

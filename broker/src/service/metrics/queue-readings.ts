@@ -1,6 +1,6 @@
 /**
- * Metrics of the queue groups that this broker reports. The groups with the oldest jobs have their own series; the rest
- * are aggregated.
+ * The queue metrics that this broker reports, per (queue, group) pair. The pairs with the oldest jobs have their own
+ * series; the rest are aggregated.
  */
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import {
@@ -20,7 +20,7 @@ type BacklogWithOutcomes = Backlog & Pick<DetailedBacklog, 'outcomes'>
 const STATES = ['ready', 'taken', 'delayed'] as const
 
 /**
- * @param pairsMax the maximum number of queue-group pairs with their own series. The same limit applies to the queues
+ * @param pairsMax the maximum number of (queue, group) pairs with their own series. The limit also applies to queues
  * with their own dead-letter series.
  */
 export function* queueReadings(

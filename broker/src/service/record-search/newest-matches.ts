@@ -39,7 +39,7 @@ export class NewestMatches {
   }
 
   /** The offset of the oldest kept match, if older ones were dropped. Records before it count as not examined. */
-  get cutOffset(): number | null {
+  get cutoffOffset(): number | null {
     return this.#hasDropped ? this.#kept[0]!.record.offset : null
   }
 

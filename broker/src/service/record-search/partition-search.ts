@@ -64,14 +64,14 @@ export async function searchPartition(
   const read = await scanRange(reader, endOffset, waitMs, matches)
   if (read === null) return null
   const isSmall = ranges.length === 1 && sizeBytes < rangeBytes / SPAN_GROWTH
-  const { cutOffset } = matches
+  const { cutoffOffset } = matches
   return {
     matches: matches.newestFirst,
-    startOffset: cutOffset ?? startOffset,
+    startOffset: cutoffOffset ?? startOffset,
     recordCount: matches.recordCount,
     readBytes: read.bytes,
     oldestMs: matches.oldestMs,
-    isDone: cutOffset === null && startOffset <= logStartOffset,
+    isDone: cutoffOffset === null && startOffset <= logStartOffset,
     nextSpan: Math.min(SPAN_MAX, isSmall ? span * SPAN_GROWTH : 2 * (endOffset - startOffset)),
     problem: read.problem && unreadable(topic, partition, read.problem),
   }

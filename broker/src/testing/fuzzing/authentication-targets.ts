@@ -57,6 +57,7 @@ export const authenticationTargets: readonly FuzzTarget[] = [
     name: 'network/token',
     samples: () => [Buffer.from(issuer.tokenFor('alice'))],
     parse: (input) => keys.verify(input.toString(), RULES, Date.now()),
+    // Verification returns its result, so any thrown error is a failure.
     isRefusal: () => false,
   },
   {

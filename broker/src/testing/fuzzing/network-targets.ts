@@ -17,7 +17,7 @@ import { CONTROLLER } from '../../controller/peer-requests.ts'
 import { decodeFrame, encodeFrame, FRAME_PREFIX_BYTES, type PeerFrame } from '../../peer/frame-codec.ts'
 import { PROTOCOL_VERSIONS } from '../../peer/protocol-version.ts'
 import { FrameReader } from '../../peer/tcp/frame-reader.ts'
-import { CONTROL_REQUEST, checkRequestLimits } from '../../server/grpc/request-limits.ts'
+import { checkRequestLimits, DEFAULT_REQUEST_LIMITS } from '../../server/grpc/request-limits.ts'
 import { dataBatch, leaderChangeBatch } from '../batches.ts'
 import { appendMessage, groupOf, heartbeat } from '../raft-messages.ts'
 
@@ -127,7 +127,7 @@ const requests: FuzzTarget = {
   parse: (input) => {
     const method = METHODS[(input[0] ?? 0) % METHODS.length]!
     const bytes = input.subarray(1)
-    checkRequestLimits(method.path, bytes, CONTROL_REQUEST)
+    checkRequestLimits(method.path, bytes, DEFAULT_REQUEST_LIMITS)
     return method.requestDeserialize(bytes)
   },
   // The server turns any decoder exception into INVALID_REQUEST, so this target looks only for hangs and memory leaks.

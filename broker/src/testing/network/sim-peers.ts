@@ -180,7 +180,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       certificate: null,
       refusal: (peer) => theirs.refusal(peer),
     })
-    if (refused !== null) return { ...refused, reason: `it refuses: ${refused.reason}` }
+    if (refused !== null) return { ...refused, reason: `rejected by the peer: ${refused.reason}` }
     const refusal = (peer: PeerIdentity): Rejection | null =>
       brokerId === null ? ours.refusal(peer) : rejectionOfDialled(ours, peer)
     const rejection = rejectionOf(hello(them), { own: us, brokerId, certificate: null, refusal })

@@ -44,7 +44,7 @@ interface Task<K, V> {
   /** The number of processes that the record is known to have crashed; default: none. */
   readonly crashCount?: number
   /** Called when the record is processed, or left to another run or member. */
-  readonly onSettled?: () => void
+  readonly onProcessingEnded?: () => void
 }
 
 export class RecordRunner<K, V> {
@@ -76,12 +76,12 @@ export class RecordRunner<K, V> {
     this.#onPoisoned = onPoisoned
     this.#endSubscription = endSubscription
     this.#tasks = new KeyedTasks(run.concurrency, (task) =>
-      task.onSettled === undefined ? this.#work(task) : this.#work(task).then(() => this.#reportSettled(task)),
+      task.onProcessingEnded === undefined ? this.#work(task) : this.#work(task).then(() => this.#reportSettled(task)),
     )
     const { commits, member } = session
     this.#poisonSearch = new PoisonRecordSearch({
       work: (task, crashCount) =>
-        new Promise((resolve) => this.#begin({ ...task, crashCount, onSettled: () => resolve() })),
+        new Promise((resolve) => this.#begin({ ...task, crashCount, onProcessingEnded: () => resolve() })),
       release: (task) => this.#begin(task),
       commitWindowStart: (partition, offset, former) =>
         commits.commitWindowStart(partition, offset, former, WINDOW_COMMIT_TIMEOUT_MS),
@@ -213,9 +213,9 @@ export class RecordRunner<K, V> {
       abandonAndNotify(task)
   }
 
-  #reportSettled({ outputs, onSettled = () => {} }: Task<K, V>): void {
-    if (outputs === null) onSettled()
-    else withAbort(outputs.settled(), this.#stopping.signal).then(onSettled, onSettled)
+  #reportSettled({ outputs, onProcessingEnded = () => {} }: Task<K, V>): void {
+    if (outputs === null) onProcessingEnded()
+    else withAbort(outputs.settled(), this.#stopping.signal).then(onProcessingEnded, onProcessingEnded)
   }
 
   /** Never rejects. */
@@ -343,7 +343,7 @@ function abandon<K, V>({ entry, outputs }: Task<K, V>): void {
 
 function abandonAndNotify<K, V>(task: Task<K, V>): void {
   abandon(task)
-  task.onSettled?.()
+  task.onProcessingEnded?.()
 }
 
 function describePosition<K, V>({ topic, partition, offset }: ConsumerRecord<K, V>): string {

@@ -28,7 +28,10 @@ export async function runTop(options: TopOptions): Promise<void> {
   }
 }
 
-/** Shows retriable errors on the page and continues. Throws other errors. */
+/**
+ * After the first successful sample, continues on retriable errors, and shows them in interactive mode only. Throws
+ * all other errors.
+ */
 async function refreshLoop(admin: AdminClient, options: TopOptions, signal: AbortSignal): Promise<void> {
   const { interval, rows, count = Number.POSITIVE_INFINITY, output } = options
   const isInteractive = output === 'table' && process.stdout.isTTY === true

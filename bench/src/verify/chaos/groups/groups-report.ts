@@ -9,7 +9,7 @@ import type { GroupReport } from './run-groups.ts'
 const HAND_OVERS: Readonly<Record<HandOverKind, string>> = {
   released: 'released by one member, assigned to another',
   returned: 'released by a member, assigned to it again after its restart',
-  'taken-over': 'after the last record of a member that died or was silent',
+  'taken-over': 'taken over from a dead or silent member (timed from its last record)',
 }
 
 export function renderGroupReport(report: GroupReport): string {
@@ -21,20 +21,20 @@ export function renderGroupReport(report: GroupReport): string {
   const share = ((100 * duplicateCount) / Math.max(1, processedCount)).toFixed(3)
   const faultRows = faults.map(([name, count]) => {
     const took = settleTimes.filter(({ fault }) => fault === name).map(({ tookMs }) => tookMs)
-    return [name, count, ms(took, 0.5), ms(took, 1)]
+    return [name, count, formatPercentile(took, 0.5), formatPercentile(took, 1)]
   })
   const handOverRows = Object.entries(HAND_OVERS).map(([kind, text]) => {
     const took = verdict.handOvers.filter((each) => each.kind === kind).map(({ tookMs }) => tookMs)
-    return [text, took.length, ms(took, 0.5), ms(took, 0.95), ms(took, 1)]
+    return [text, took.length, formatPercentile(took, 0.5), formatPercentile(took, 0.95), formatPercentile(took, 1)]
   })
   const lines = [
-    plainTable(['fault', 'times', 'settled after it, ms (median)', 'max'], faultRows),
-    plainTable(['a partition was not read', 'times', 'median, ms', 'p95', 'max'], handOverRows),
+    plainTable(['fault', 'count', 'median time to settle (ms)', 'max (ms)'], faultRows),
+    plainTable(['handover', 'count', 'median read pause (ms)', 'p95', 'max'], handOverRows),
     faultsLine(report, faultCount, faults.length),
-    `${writtenCount} records written, ${processedCount} processed: ${duplicateCount} of them duplicates (${share} %), ${lateCount} while the partition was lost`,
-    `${staleReadCount} times a member that had been paused still processed records of a partition that another one owned`,
+    `${writtenCount} records written, ${processedCount} processed: ${duplicateCount} of them duplicates (${share} %), ${lateCount} after their member began to lose the partition`,
+    `${staleReadCount} stale reads (a resumed member processed a partition that another member owned)`,
     `${groupEpochs} rebalances; ${ownershipCount} partition assignments`,
-    `settled after the last fault: ${lastSettleMs === null ? 'never' : `${Math.round(lastSettleMs)} ms`}; members closed in ${ms(closesMs, 0.5)} ms (median), at most ${ms(closesMs, 1)} ms`,
+    `settled after the last fault: ${lastSettleMs === null ? 'never' : `${Math.round(lastSettleMs)} ms`}; members closed in ${formatPercentile(closesMs, 0.5)} ms (median), at most ${formatPercentile(closesMs, 1)} ms`,
     '',
   ]
   for (const { kind, count, examples } of verdict.violations) {
@@ -43,6 +43,6 @@ export function renderGroupReport(report: GroupReport): string {
   return ['', ...lines, ...findingLines(report)].join('\n')
 }
 
-function ms(values: readonly number[], share: number): string {
-  return values.length === 0 ? '-' : percentile(values, share).toFixed(0)
+function formatPercentile(values: readonly number[], quantile: number): string {
+  return values.length === 0 ? '-' : percentile(values, quantile).toFixed(0)
 }
