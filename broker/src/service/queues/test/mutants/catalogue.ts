@@ -66,7 +66,13 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     'redeclaredRunMs(former, job, isRelative, this.#nowMs)',
     'job.dueMs',
   ),
-  plant('replaces-a-schedule-with-a-plain-job', RELEASED, PLAN, 'this.set(usesPlainId ? job :', 'this.set(true ? job :'),
+  plant(
+    'replaces-a-schedule-with-a-plain-job',
+    RELEASED,
+    PLAN,
+    'this.set(usesPlainId ? job :',
+    'this.set(true ? job :',
+  ),
   plant(
     'acknowledges-a-job-before-it-is-in-the-queue',
     OWN,
