@@ -39,7 +39,7 @@ const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as cons
 
 /** Printed by `--print-config`, which cannot show the dynamic settings that a broker receives from its cluster. */
 const DYNAMIC_SETTINGS_NOTE =
-  '# Dynamic settings override these values: `stratalog broker config ID` shows the effective ones.'
+  '# Values that were set while brokers ran precede these: `stratalog broker config ID` shows those in force.'
 
 /**
  * Runs until a signal. Errors: StartupError with its own exit status; BROKER_DECOMMISSIONED when the cluster removes
