@@ -23,7 +23,10 @@ export function readmePart(runs: readonly StoredRun[], targets: readonly Target[
   const verdicts = runs.flatMap(({ workload, samples }) => {
     return targets.filter((target) => target.workload === workload.name).map((target) => judge(target, samples))
   })
-  const machines = [...new Set(runs.map(machineText))].map((text) => `${text}\n`)
+  const machines = [...new Set(runs.map(machineText))].map((text) => {
+    const names = runs.filter((run) => machineText(run) === text).map(({ workload }) => `\`${workload.name}\``)
+    return `${names.join(', ')}: ${text}\n`
+  })
   return [...machines, `### Results by target\n\n${tableOf(targetTable(verdicts))}`, ...runs.map(runPart)].join('\n')
 }
 
