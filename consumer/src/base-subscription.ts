@@ -223,7 +223,8 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   protected onSeek(_partition: PartitionState, _offset: number): void {}
 
   /**
-   * Ends streams and iterations immediately. @param error the error that iterations throw; null = they end normally.
+   * Ends streams and iterations immediately.
+   * @param error the error that iterations throw; null = they end normally.
    */
   protected end(error: StratalogError | null): void {
     if (this.closed) return

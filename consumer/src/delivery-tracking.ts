@@ -35,7 +35,10 @@ export function createTracker(
   return state.tracker
 }
 
-/** Must be called when an item is delivered or redelivered. @param sinceMs see {@link DeliveredEntry}. */
+/**
+ * Must be called when an item is delivered or redelivered.
+ * @param sinceMs see {@link DeliveredEntry}.
+ */
 export function trackDelivery<K, V>(
   tracker: OffsetTracker,
   state: PartitionState,

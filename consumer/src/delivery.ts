@@ -121,7 +121,10 @@ export class Delivery<K, V> {
     cursor.signal.notify()
   }
 
-  /** Ends all iterations. @param error the error that they throw; null = they end normally. */
+  /**
+   * Ends all iterations.
+   * @param error the error that they throw; null = they end normally.
+   */
   close(error: StratalogError | null): void {
     if (this.#closed !== null) return
     this.#closed = { error }
@@ -173,7 +176,10 @@ export class Delivery<K, V> {
     return isRead ? null : new ConsumerBatch({ ...open.options, fromOffset })
   }
 
-  /** Fails the partition at its current position because the held cursor's batch is corrupt. @returns the error. */
+  /**
+   * Fails the partition at its current position because the held cursor's batch is corrupt.
+   * @returns the error.
+   */
   damaged(cursor: PartitionCursor<K, V>, error: StratalogError): StratalogError {
     cursor.open = null
     cursor.held = false

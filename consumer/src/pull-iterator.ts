@@ -40,7 +40,10 @@ export interface TrackedItem {
 export interface DeliveryObserver<K, V> {
   /** Whether the item at which a loop exits counts as processed, unless `onLeave` overrides it. */
   readonly isDoneWhenLeft?: boolean
-  /** Called before an item is delivered. @returns null if the iteration need not report its outcome. */
+  /**
+   * Called before an item is delivered.
+   * @returns null if the iteration need not report its outcome.
+   */
   track(state: PartitionState, item: ConsumerRecord<K, V> | ConsumerBatch<K, V>): TrackedItem | null
 }
 

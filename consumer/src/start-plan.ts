@@ -62,7 +62,10 @@ export async function planEach(
   })
 }
 
-/** @param latest the result with the bounds of the log. @param startTime the result for the start timestamp. */
+/**
+ * @param latest the result with the bounds of the log.
+ * @param startTime the result for the start timestamp.
+ */
 function planOne(
   { topic, partition, start, end, latestOffset }: PartitionRequest,
   latest: OffsetAnswer,

@@ -290,7 +290,10 @@ export class SubscriptionState {
     partition.lastEpoch = -1
   }
 
-  /** Completes a seek once its offset is known. @param isSymbolic see PartitionStart. */
+  /**
+   * Completes a seek once its offset is known.
+   * @param isSymbolic see PartitionStart.
+   */
   endSeek(partition: PartitionState, offset: number, isSymbolic = false): void {
     invariant(partition.phase === 'resolving', () => `end of a seek of a ${partition.phase} partition`)
     partition.position = offset

@@ -39,7 +39,10 @@ export function runTestFile(path: string, timeoutMs: number): Promise<TestFileRe
   return collect({ files: [path], timeout: timeoutMs, signal, execArgv: EXEC_ARGV })
 }
 
-/** Runs the files in one process. @param env variables to set in it, or with `undefined` to unset. */
+/**
+ * Runs the files in one process.
+ * @param env variables to set in it, or with `undefined` to unset.
+ */
 export async function runTestBatch(
   paths: readonly string[],
   timeoutMs: number,

@@ -22,7 +22,10 @@ export class BatchLimit {
     return this.#count < ROUND_COUNT_MAX || nowMs >= this.#roundEndMs
   }
 
-  /** Counts a batch as in flight. @returns the batch's round, to be passed to {@link settled}. */
+  /**
+   * Counts a batch as in flight.
+   * @returns the batch's round, to be passed to {@link settled}.
+   */
   sent(nowMs: number): number {
     if (this.#count >= ROUND_COUNT_MAX) this.clear()
     if (this.#count++ === 0) this.#roundEndMs = nowMs + ROUND_MS

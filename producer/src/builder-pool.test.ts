@@ -13,7 +13,10 @@ function batchOf(pool: BuilderPool, kibibytes: number): Buffer {
   return batch
 }
 
-/** Builds batches of these sizes and returns them all. @returns their memory. */
+/**
+ * Builds batches of these sizes and returns them all.
+ * @returns their memory.
+ */
 function cycle(pool: BuilderPool, sizes: readonly number[]): Set<ArrayBufferLike> {
   const batches = sizes.map((kibibytes) => batchOf(pool, kibibytes))
   for (const batch of batches) pool.recycle(batch)

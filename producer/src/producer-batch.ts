@@ -129,7 +129,8 @@ export class ProducerBatch {
   }
 
   /**
-   * Registers the last appended record as having no callback. @param number its number among the records of `enqueue`.
+   * Registers the last appended record as having no callback.
+   * @param number its number among the records of `enqueue`.
    */
   unawaited(number: number): void {
     const last = this.#runs.at(-1)

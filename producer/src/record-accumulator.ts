@@ -120,7 +120,10 @@ export class RecordAccumulator implements SenderQueues {
     return batch
   }
 
-  /** Appends a complete batch to its queue. @param acceptedMs as for `append`. */
+  /**
+   * Appends a complete batch to its queue.
+   * @param acceptedMs as for `append`.
+   */
   appendEncoded(encoded: EncodedBatch, acceptedMs: number): ProducerBatch {
     const queue = this.queue(encoded.topic, encoded.partition)
     const batch = ProducerBatch.of(encoded, this.#nextOrdinal++, acceptedMs)

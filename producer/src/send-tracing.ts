@@ -74,7 +74,10 @@ export class TracedRecord<K, V> {
 export class TracedBulkSend<K, V> extends BulkSend {
   readonly #traced: TracedRecord<K, V>[] = []
 
-  /** Starts the trace of the record at `index`. @returns the record to send instead. */
+  /**
+   * Starts the trace of the record at `index`.
+   * @returns the record to send instead.
+   */
   begin(index: number, record: ProducerRecord<K, V>): ProducerRecord<K, V> {
     const traced = new TracedRecord(record)
     this.#traced[index] = traced

@@ -47,7 +47,10 @@ export class SendWindow implements BatchBound {
     return this.#linkRate.expectedMs
   }
 
-  /** Whether the window allows more data. @param pendingBytes size of the message that is not written yet. */
+  /**
+   * Whether the window allows more data.
+   * @param pendingBytes size of the message that is not written yet.
+   */
   hasCapacity(pendingBytes: number): boolean {
     const { underWayBytes, boundBytes } = this.#linkRate
     return underWayBytes + pendingBytes < boundBytes

@@ -15,7 +15,10 @@ export function isDecimal(text: string): boolean {
   return DECIMAL.test(text)
 }
 
-/** Compares two JSON numbers. @returns less than 0, 0, or more than 0, if `a` is below, equal to or above `b`. */
+/**
+ * Compares two JSON numbers.
+ * @returns less than 0, 0, or more than 0, if `a` is below, equal to or above `b`.
+ */
 export function compareDecimals(a: string, b: string): number {
   const [first, second] = [decimalOf(a), decimalOf(b)]
   if (first.sign !== second.sign) return first.sign - second.sign

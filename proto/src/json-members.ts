@@ -18,7 +18,10 @@ const CURLY_OPEN = 0x7b
 const CURLY_CLOSE = 0x7d
 const SPACE = 0x20
 
-/** Returns the members in order. @param text an object that `JSON.parse` accepts; it is not validated again. */
+/**
+ * Returns the members in order.
+ * @param text an object that `JSON.parse` accepts; it is not validated again.
+ */
 export function jsonMembers(text: string): JsonMember[] {
   const members: JsonMember[] = []
   let at = skipSpace(text, text.indexOf('{') + 1)
@@ -35,7 +38,10 @@ export function jsonMembers(text: string): JsonMember[] {
   return members
 }
 
-/** The text of each item. @param text a list that `JSON.parse` accepts. */
+/**
+ * The text of each item.
+ * @param text a list that `JSON.parse` accepts.
+ */
 export function jsonItems(text: string): string[] {
   const items: string[] = []
   let at = skipSpace(text, text.indexOf('[') + 1)
@@ -55,7 +61,10 @@ function skipSpace(text: string, from: number): number {
   return at
 }
 
-/** @param start the position of the opening quote. @returns the position after the closing one. */
+/**
+ * @param start the position of the opening quote.
+ * @returns the position after the closing one.
+ */
 function stringEnd(text: string, start: number): number {
   let quote = text.indexOf('"', start + 1)
   while (isEscaped(text, quote)) quote = text.indexOf('"', quote + 1)

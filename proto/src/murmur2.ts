@@ -30,7 +30,11 @@ export function murmur2(bytes: Uint8Array, length: number = bytes.length): numbe
   return hash ^ (hash >>> 15)
 }
 
-/** A string key is hashed as UTF-8. @param partitionCount 1 or more. @returns 0..partitionCount-1. */
+/**
+ * A string key is hashed as UTF-8.
+ * @param partitionCount 1 or more.
+ * @returns 0..partitionCount-1.
+ */
 export function partitionForKey(key: Uint8Array | string, partitionCount: number): number {
   invariant(partitionCount >= 1, () => `a topic has at least one partition, not ${partitionCount}`)
   return ((typeof key === 'string' ? murmur2OfText(key) : murmur2(key)) & 0x7fffffff) % partitionCount

@@ -11,7 +11,10 @@ const LONE_SURROGATES = /\p{Surrogate}/gu
 
 const MARK_LENGTH_MAX = 45
 
-/** Truncates the text and replaces lone surrogates. @param lengthMax in characters, 60 or more. */
+/**
+ * Truncates the text and replaces lone surrogates.
+ * @param lengthMax in characters, 60 or more.
+ */
 export function shortText(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return wellFormedText(text)
   const keptLength = Math.max(0, lengthMax - MARK_LENGTH_MAX)

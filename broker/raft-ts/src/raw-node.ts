@@ -125,7 +125,10 @@ export class RawNode<D> {
     tick(raft)
   }
 
-  /** Starts the election that `mayStand` deferred. @returns false if it is no longer needed. */
+  /**
+   * Starts the election that `mayStand` deferred.
+   * @returns false if it is no longer needed.
+   */
   standAfterWait(): boolean {
     return standAfterWait(this.#raft)
   }

@@ -19,7 +19,10 @@ export class DiskForecast {
   /** Samples of the last SAMPLE_RETENTION_MS, oldest first. */
   #samples: Sample[] = []
 
-  /** Adds a sample; call it once a minute. @param atMs monotonic time. */
+  /**
+   * Adds a sample; call it once a minute.
+   * @param atMs monotonic time.
+   */
   add(atMs: number, freeBytes: number): void {
     this.#samples = [
       ...this.#samples.filter((sample) => atMs - sample.atMs <= SAMPLE_RETENTION_MS),

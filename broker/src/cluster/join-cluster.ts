@@ -105,7 +105,10 @@ export class JoinCluster {
     })
   }
 
-  /** Registers this broker. @param isLeader whether it leads the metadata log itself. Errors: see RegistrationClient. */
+  /**
+   * Registers this broker.
+   * @param isLeader whether it leads the metadata log itself. Errors: see RegistrationClient.
+   */
   async register(isLeader: () => boolean = () => false): Promise<Registration> {
     const { identity, rack, clientAddress, peerAddress } = this.#options
     const { brokerId, directoryId, runs, clusterId } = identity()
@@ -123,7 +126,10 @@ export class JoinCluster {
     return registration
   }
 
-  /** See {@link RegistrationClient.renewMetadataReplica}. @param generation the lost replica's generation. */
+  /**
+   * See {@link RegistrationClient.renewMetadataReplica}.
+   * @param generation the lost replica's generation.
+   */
   renewMetadataReplica(generation: number): Promise<number> {
     return this.#client.renewMetadataReplica({ brokerId: this.#options.identity().brokerId, generation })
   }

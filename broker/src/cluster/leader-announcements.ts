@@ -43,7 +43,10 @@ export class LeaderAnnouncements {
     if (rows.length > 0) this.#options.peers.broadcast(LEADERS.kind, LEADERS.body.encode(rows), brokerId)
   }
 
-  /** Applies another broker's announcement. @returns why it is invalid, or null. */
+  /**
+   * Applies another broker's announcement.
+   * @returns why it is invalid, or null.
+   */
   receive(body: Buffer, leaderId: number): string | null {
     const { table, onChange } = this.#options
     let rows: readonly LeaderRow[]

@@ -86,7 +86,10 @@ export class LostDirectoryDetector {
     this.#logger = logger
   }
 
-  /** Call after each metadata change. @param isLeader whether this broker leads the metadata log. */
+  /**
+   * Call after each metadata change.
+   * @param isLeader whether this broker leads the metadata log.
+   */
   update({ brokers }: MetadataImage, isLeader: boolean): void {
     const before = this.#previousBrokers
     this.#previousBrokers = brokers

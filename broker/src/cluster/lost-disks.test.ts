@@ -23,7 +23,10 @@ function settled(schedule: Schedule): Promise<void> {
   }, 'all partitions have a leader, and the replicas that they are to have')
 }
 
-/** Kills the broker's process. @returns a function that remounts its disk. */
+/**
+ * Kills the broker's process.
+ * @returns a function that remounts its disk.
+ */
 function unmount(broker: SimBroker): () => void {
   broker.kill()
   const disk: DiskCopy = broker.disk.copy()

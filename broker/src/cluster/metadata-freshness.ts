@@ -55,7 +55,10 @@ export class MetadataFreshness {
     this.#options = options
   }
 
-  /** To be called when the broker has applied its registration. @returns a function that stops the polling. */
+  /**
+   * To be called when the broker has applied its registration.
+   * @returns a function that stops the polling.
+   */
   start(): () => void {
     const { ageMsMax, clock } = this.#options
     if (ageMsMax === null) return () => undefined
@@ -95,7 +98,10 @@ export class MetadataFreshness {
     return this.isStale ? this.#error('NETWORK_EXCEPTION') : null
   }
 
-  /** Calls `listener` when the metadata has become stale or current again. @returns a function that removes it. */
+  /**
+   * Calls `listener` when the metadata has become stale or current again.
+   * @returns a function that removes it.
+   */
   onChange(listener: () => void): () => void {
     return this.#listeners.add(listener)
   }

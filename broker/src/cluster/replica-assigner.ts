@@ -39,7 +39,10 @@ export class ReplicaAssigner implements MetadataSubscriber {
     this.#incomplete = await this.#options.registry.start(assignments)
   }
 
-  /** Opens the replicas that `start` deferred. @param image the current image. Errors: as {@link apply}. */
+  /**
+   * Opens the replicas that `start` deferred.
+   * @param image the current image. Errors: as {@link apply}.
+   */
   async complete(image: MetadataImage): Promise<void> {
     const topics = [...this.#incomplete].flatMap((topicId) => image.topicsById.get(topicId) ?? [])
     this.#incomplete = new Set()

@@ -17,7 +17,10 @@ const TYPES: Readonly<Record<Setting<unknown>['kind'], SettingType>> = {
   text: 'string',
 }
 
-/** Returns all settings sorted by name, without secret values. @param stored the dynamic settings. */
+/**
+ * Returns all settings sorted by name, without secret values.
+ * @param stored the dynamic settings.
+ */
 export function describeBrokerSettings(
   { effective, settings }: Pick<BrokerConfig, 'effective' | 'settings'>,
   stored: StoredSettings = new Map(),

@@ -18,7 +18,10 @@ const NOTHING_STORED: StoredSettings = new Map()
 
 /** The part of {@link DynamicSettings} that the broker core calls. */
 export interface SettingsFollower {
-  /** Sets the source of dynamic settings. @param stored must return the same map object until a setting changes. */
+  /**
+   * Sets the source of dynamic settings.
+   * @param stored must return the same map object until a setting changes.
+   */
   follow(stored: () => StoredSettings): void
   /** Checks for changed settings and notifies listeners. */
   refresh(): void

@@ -103,7 +103,10 @@ export function featureNotEnabledError(
   return new StratalogError('INVALID_REQUEST', text, partition)
 }
 
-/** The error for a value that needs `feature`. @param subject names the value. */
+/**
+ * The error for a value that needs `feature`.
+ * @param subject names the value.
+ */
 export function valueNotEnabledError(code: ErrorName, feature: Feature, subject: string): StratalogError {
   const text = `${subject} needs feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``
   return new StratalogError(code, text)

@@ -224,7 +224,10 @@ export function firstLevel3Setting(settings: GroupSettingValues): string | null 
   return Object.keys(settings).find((name) => !isLevel2(name)) ?? null
 }
 
-/** Returns the group's settings sorted by name. @param brokerSettings provide the defaults. */
+/**
+ * Returns the group's settings sorted by name.
+ * @param brokerSettings provide the defaults.
+ */
 export function describeGroupSettings(
   settings: GroupSettingValues,
   brokerSettings: readonly DescribedSetting[],

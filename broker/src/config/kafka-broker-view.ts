@@ -36,7 +36,10 @@ const CONSTANTS: readonly (readonly [name: string, value: string, type: SettingT
   ],
 ]
 
-/** Returns the settings sorted by name. @param described the broker's own settings, including their Kafka aliases. */
+/**
+ * Returns the settings sorted by name.
+ * @param described the broker's own settings, including their Kafka aliases.
+ */
 export function kafkaBrokerView(
   described: readonly DescribedSetting[],
   context: BrokerViewContext,

@@ -118,7 +118,10 @@ export class RevokedCertificates {
   #text = ''
   #current = new RevocationList('')
 
-  /** @param configured the value at startup. @param currentText returns the current value. */
+  /**
+   * @param configured the value at startup.
+   * @param currentText returns the current value.
+   */
   constructor(configured: string, currentText: () => string) {
     this.#configured = new RevocationList(configured)
     this.#currentText = currentText

@@ -211,7 +211,9 @@ export class ControllerClient {
   }
 
   /**
-   * Adds partitions. @param partitionCount the new total. @param assignments brokers of the new partitions.
+   * Adds partitions.
+   * @param partitionCount the new total.
+   * @param assignments brokers of the new partitions.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_TOPIC, INVALID_REPLICATION_FACTOR; for assignments,
    * INVALID_REPLICA_ASSIGNMENT and BROKER_NOT_AVAILABLE.
    */
@@ -288,7 +290,8 @@ export class ControllerClient {
   }
 
   /**
-   * Starts moving a partition. @param brokerIds the target brokers, the preferred leader first.
+   * Starts moving a partition.
+   * @param brokerIds the target brokers, the preferred leader first.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, INVALID_REPLICA_ASSIGNMENT, REASSIGNMENT_IN_PROGRESS, BROKER_NOT_AVAILABLE.
    */
   async movePartition(
@@ -305,7 +308,10 @@ export class ControllerClient {
     await this.#execute({ type: 'cancel-move', topic, partition }, false, commandId)
   }
 
-  /** Records that a partition's Raft group has reached `target`. @returns false if the target has changed. */
+  /**
+   * Records that a partition's Raft group has reached `target`.
+   * @returns false if the target has changed.
+   */
   async completeReassignment(topicId: string, partition: number, target: readonly ReplicaId[]): Promise<boolean> {
     const { result } = await this.#execute({ type: 'complete-reassignment', topicId, partition, target })
     return result['completed'] === true
@@ -323,7 +329,8 @@ export class ControllerClient {
   }
 
   /**
-   * Permanently raises the cluster's feature level. @param featureLevel 0 for the highest that every broker supports.
+   * Permanently raises the cluster's feature level.
+   * @param featureLevel 0 for the highest that every broker supports.
    * Errors: FEATURE_UPDATE_FAILED, which lists the brokers that do not support it or are down.
    */
   async upgradeCluster(featureLevel: number, validateOnly = false): Promise<FeatureLevelChange> {
@@ -358,7 +365,10 @@ export class ControllerClient {
     await this.#execute({ type: 'pause-balancing', paused })
   }
 
-  /** Starts the planned moves of partitions that have not changed since. @returns how many were started. */
+  /**
+   * Starts the planned moves of partitions that have not changed since.
+   * @returns how many were started.
+   */
   async balancePartitions(steps: readonly PartitionStep[]): Promise<number> {
     const { result } = await this.#execute({ type: 'balance-partitions', steps })
     return Number(result['startedCount'])

@@ -191,7 +191,10 @@ export function commandFor(brokerId: number, featureLevelMax: number | null, com
   }
 }
 
-/** Whether the receiver accepts the `user` field. @param featureLevelMax as in {@link commandFor}. */
+/**
+ * Whether the receiver accepts the `user` field.
+ * @param featureLevelMax as in {@link commandFor}.
+ */
 export function supportsUserField(featureLevelMax: number | null): boolean {
   return featureLevelMax !== null && featureLevelMax > FEATURE_LEVEL_UNREPORTED
 }

@@ -61,7 +61,10 @@ export class ReplicaPlacer {
     return this.#candidates.length
   }
 
-  /** Brokers for a new partition, the preferred leader first. @param replicationFactor 1..candidateCount. */
+  /**
+   * Brokers for a new partition, the preferred leader first.
+   * @param replicationFactor 1..candidateCount.
+   */
   place(replicationFactor: number): readonly number[] {
     invariant(replicationFactor >= 1 && replicationFactor <= this.candidateCount, 'there are brokers for every replica')
     const chosen: Load[] = []

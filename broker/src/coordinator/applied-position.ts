@@ -28,7 +28,10 @@ export function isMark(record: CoordinatorRecord): record is CheckpointMark {
   return record.type === 'checkpoint-begin' || record.type === 'checkpoint-end'
 }
 
-/** Returns the position after a checkpoint mark. @param offset a batch boundary at or below the mark. */
+/**
+ * Returns the position after a checkpoint mark.
+ * @param offset a batch boundary at or below the mark.
+ */
 export function positionAfterMark(
   position: AppliedPosition,
   { type, checkpointId }: CheckpointMark,

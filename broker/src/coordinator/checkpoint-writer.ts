@@ -52,7 +52,10 @@ export class CheckpointWriter {
     this.#options = options
   }
 
-  /** Begins a checkpoint when the log has grown enough. @returns whether it did. */
+  /**
+   * Begins a checkpoint when the log has grown enough.
+   * @returns whether it did.
+   */
   maybeBegin({ foldedEnd, bytesSinceCheckpoint }: AppliedPosition): boolean {
     const { shard, bytesMin } = this.#options
     if (this.#writtenEnd === null || foldedEnd < this.#writtenEnd) return false

@@ -43,12 +43,16 @@ export interface Load<Active> {
   /** False once the load is cancelled or completed. */
   isCurrent(): boolean
   /**
-   * Makes `active` the partition's coordinator, or ends it if the load was cancelled. @returns whether it is active.
+   * Makes `active` the partition's coordinator, or ends it if the load was cancelled.
+   * @returns whether it is active.
    */
   complete(active: Active): boolean
 }
 
-/** Starts a load. @returns an optional cleanup function, which is called when the load is completed or cancelled. */
+/**
+ * Starts a load.
+ * @returns an optional cleanup function, which is called when the load is completed or cancelled.
+ */
 export type Loader<Active> = (load: Load<Active>) => (() => void) | null
 
 /** Delay between a failed append and the reload. */
@@ -68,7 +72,10 @@ export class CoordinatorPartition<Active extends TermCoordinator> {
   #cancelReload: (() => void) | null = null
   #hasLed = false
 
-  /** Starts as a follower. @param subject names the coordinator in errors and log messages. */
+  /**
+   * Starts as a follower.
+   * @param subject names the coordinator in errors and log messages.
+   */
   protected constructor(
     options: CoordinatorPartitionOptions,
     subject: 'group' | 'transaction',

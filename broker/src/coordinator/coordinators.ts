@@ -50,7 +50,10 @@ export class Coordinators {
     return [...this.groups.problems(), ...this.transactions.problems()]
   }
 
-  /** Must be called once the partitions are open. @returns a function that stops the coordinators. */
+  /**
+   * Must be called once the partitions are open.
+   * @returns a function that stops the coordinators.
+   */
   start(parts: Omit<CoordinatorTopicsWatcherOptions, 'groups' | 'transactions'>): () => Promise<void> {
     const { groups, transactions } = this
     const watcher = new CoordinatorTopicsWatcher({ ...parts, groups, transactions })

@@ -27,7 +27,10 @@ export class HostedPartitions<Active extends TermCoordinator> {
     return [...this.#hosted].filter(([, { coordinator }]) => filter(coordinator)).map(([partition]) => partition)
   }
 
-  /** The partitions whose replica was closed or reopened. @param open the replicas that are open now. */
+  /**
+   * The partitions whose replica was closed or reopened.
+   * @param open the replicas that are open now.
+   */
   stalePartitions(open: ReadonlyMap<number, Partition>): number[] {
     return [...this.#hosted].filter(([id, { replica }]) => open.get(id) !== replica).map(([id]) => id)
   }

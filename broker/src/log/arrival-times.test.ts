@@ -41,7 +41,10 @@ async function appendDated(log: PartitionLog, ...timestamps: number[]): Promise<
   await log.flush()
 }
 
-/** Applies retention at that time. @returns whether records remain. */
+/**
+ * Applies retention at that time.
+ * @returns whether records remain.
+ */
 async function isKeptAt(nowMs: number, log: PartitionLog): Promise<boolean> {
   await log.enforceRetention(nowMs, log.logEndOffset)
   return log.logStartOffset < log.logEndOffset

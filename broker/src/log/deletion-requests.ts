@@ -55,7 +55,10 @@ export class DeletionRequests {
     if (request !== null) this.#requests.push(request)
   }
 
-  /** Permanently hides the records below `beforeOffset`. @returns whether that changed anything. */
+  /**
+   * Permanently hides the records below `beforeOffset`.
+   * @returns whether that changed anything.
+   */
   takeEffect(beforeOffset: number): boolean {
     if (beforeOffset <= this.#deletedEnd) return false
     this.#deletedEnd = beforeOffset
@@ -67,7 +70,10 @@ export class DeletionRequests {
     return this.#requests.some((request) => this.#isDue(request, endOffset))
   }
 
-  /** Removes the due requests up to `endOffset`. @returns their highest batch offset, or 0 if there are none. */
+  /**
+   * Removes the due requests up to `endOffset`.
+   * @returns their highest batch offset, or 0 if there are none.
+   */
   takeDue(endOffset: number): Offset {
     const due = this.#requests.filter((request) => this.#isDue(request, endOffset))
     this.#requests = this.#requests.filter((request) => !due.includes(request))

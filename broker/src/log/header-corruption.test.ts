@@ -19,7 +19,10 @@ const EPOCH_BYTES = { first: 12, last: 15 }
 
 type State = 'closed' | 'killed' | 'segment file only'
 
-/** One segment of four batches. @returns the position of each. */
+/**
+ * One segment of four batches.
+ * @returns the position of each.
+ */
 async function written(state: State): Promise<{ readonly disk: FakeFileSystem; readonly positions: number[] }> {
   const disk = new FakeFileSystem()
   await disk.makeDirectory('/data')

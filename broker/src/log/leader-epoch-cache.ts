@@ -60,8 +60,8 @@ export class LeaderEpochCache {
 
   /**
    * The largest known epoch up to `epoch`, and the end of its batches.
-   * @param logEndOffset end of the newest epoch. @returns null if every known epoch is newer. Source: Kafka
-   * OffsetsForLeaderEpoch.
+   * @param logEndOffset end of the newest epoch.
+   * @returns null if every known epoch is newer. Source: Kafka OffsetsForLeaderEpoch.
    */
   endOffsetFor(epoch: number, logEndOffset: Offset): { epoch: LeaderEpoch; endOffset: Offset } | null {
     const after = this.#entries.findIndex((entry) => entry.epoch > epoch)

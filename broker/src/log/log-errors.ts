@@ -29,7 +29,10 @@ export class LogIoError extends LogError {
   readonly code = 'LOG_IO_FAILED'
   readonly hint = 'Check the disk (kernel log, SMART). The broker reopens the replica with what was synced.'
 
-  /** @param operation for example `datasync` or `write`. @param flushedEndOffset end of the durable data. */
+  /**
+   * @param operation for example `datasync` or `write`.
+   * @param flushedEndOffset end of the durable data.
+   */
   constructor(path: string, operation: string, flushedEndOffset: Offset, cause: unknown) {
     super(`${operation} of ${path} failed; durable up to offset ${flushedEndOffset}: ${messageOf(cause)}`, { cause })
   }

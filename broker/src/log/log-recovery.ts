@@ -301,7 +301,10 @@ class Recovery {
     segment.newestMs = recoveryPoint.times.newestMs
   }
 
-  /** Truncates a torn write at the end, or reports corruption; syncs what was scanned. @returns truncated bytes. */
+  /**
+   * Truncates a torn write at the end, or reports corruption; syncs what was scanned.
+   * @returns truncated bytes.
+   */
   async #repairLogEnd(stop: ScanEnd): Promise<number> {
     const core = this.#core
     const { activeSegment, fileSystem } = core

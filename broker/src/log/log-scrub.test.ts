@@ -46,7 +46,10 @@ class Scrubbed {
     await this.log.flush()
   }
 
-  /** Checks the log from `from` to its end. @returns bytes read. */
+  /**
+   * Checks the log from `from` to its end.
+   * @returns bytes read.
+   */
   async pass(from: ScrubCursor | null = null): Promise<number> {
     let total = 0
     for (let next = from, steps = 0; ; steps++) {

@@ -40,7 +40,8 @@ export class LogTrimming {
   /**
    * Deletes segments below the high watermark that exceed the retention time or size. The active segment is deleted
    * only if all of it expired or was deleted on request. Also rolls an active segment older than `segmentMaxAgeMs`.
-   * @param leaderStart see {@link retentionStart}. @param keptFrom no record at or after this offset expires.
+   * @param leaderStart see {@link retentionStart}.
+   * @param keptFrom no record at or after this offset expires.
    */
   enforceRetention(
     nowMs: number,

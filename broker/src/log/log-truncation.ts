@@ -85,7 +85,10 @@ async function readKept(
   return { baseOffset: toOffset(baseOffsetOf(bytes, 0)), position, bytes: bytes.subarray(0, at) }
 }
 
-/** Empties the log and resets it to `startOffset`. @param previous epoch of the batch before it; null if unknown. */
+/**
+ * Empties the log and resets it to `startOffset`.
+ * @param previous epoch of the batch before it; null if unknown.
+ */
 export async function resetLog(
   core: LogCore,
   checkpointer: Checkpointer,

@@ -343,7 +343,8 @@ export class PartitionLog {
 
   /**
    * Hides records below `beforeOffset` from readers, after a deletion request was committed. Changes memory only; see
-   * {@link executeDeletions}. @returns whether that changed anything.
+   * {@link executeDeletions}.
+   * @returns whether that changed anything.
    */
   deleteRecords(beforeOffset: number): boolean {
     return this.#core.deletions.takeEffect(beforeOffset)

@@ -24,7 +24,8 @@ const BATCHES: readonly Buffer[] = Array.from({ length: BATCH_COUNT }, (_, baseO
 )
 
 /**
- * Reads from an offset to the log's end, in pieces. @returns the first deleted offset that it asked for, or the end.
+ * Reads from an offset to the log's end, in pieces.
+ * @returns the first deleted offset that it asked for, or the end.
  */
 async function readOn(log: PartitionLog, from: number, maxBytes: number): Promise<number> {
   let next = toOffset(from)

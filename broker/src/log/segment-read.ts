@@ -148,7 +148,10 @@ export class SegmentRead {
     return { bytes: first === -1 ? null : buffer.subarray(first, at), done, walkedBytes: at, nextBytes }
   }
 
-  /** Checks the fields that locate the batch and its neighbours. @returns its last offset. */
+  /**
+   * Checks the fields that locate the batch and its neighbours.
+   * @returns its last offset.
+   */
   #checkPosition(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
     const filePosition = position + at
     if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || filePosition + sizeBytes > this.#segmentSizeBytes) {

@@ -106,7 +106,10 @@ export class Segment {
     this.#openFiles = openFiles
   }
 
-  /** The caller creates the `.log` file. @param revision nonzero for a file that replaces another. */
+  /**
+   * The caller creates the `.log` file.
+   * @param revision nonzero for a file that replaces another.
+   */
   static empty(directory: string, baseOffset: Offset, openFiles: OpenFileCache, revision = 0): Segment {
     return new Segment(directory, openFiles, { ...scanFrom(baseOffset), newestMs: null }, revision)
   }

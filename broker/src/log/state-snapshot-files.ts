@@ -60,7 +60,10 @@ export class StateSnapshotFiles {
     return null
   }
 
-  /** Deletes the snapshots beyond `endOffset`. @returns whether there were any; the caller then syncs the directory. */
+  /**
+   * Deletes the snapshots beyond `endOffset`.
+   * @returns whether there were any; the caller then syncs the directory.
+   */
   async removeBeyond(endOffset: number): Promise<boolean> {
     const before = this.#offsets.length
     for (const offset of this.#offsets.filter((candidate) => candidate > endOffset)) {

@@ -143,7 +143,10 @@ export class TailCache {
     return sizeBytes
   }
 
-  /** @param endOffset a batch boundary. @returns how many pending batches were dropped. */
+  /**
+   * @param endOffset a batch boundary.
+   * @returns how many pending batches were dropped.
+   */
   truncateTo(endOffset: Offset): number {
     let droppedPending = 0
     while (this.#batches.length > this.#head && baseOffsetOf(this.#batches.at(-1)!, 0) >= endOffset) {
@@ -165,7 +168,10 @@ export class TailCache {
     if (end > this.#head) this.#dropFirst(end)
   }
 
-  /** Drops written batches, unless the log was read recently. @param endOffset exclusive; default: all. */
+  /**
+   * Drops written batches, unless the log was read recently.
+   * @param endOffset exclusive; default: all.
+   */
   evictUnread(endOffset?: Offset): void {
     if (this.#deferredEvictionCount > 0) this.#deferredEvictionCount--
     else if (endOffset === undefined) this.#dropFirst(this.#writtenEnd)
@@ -224,7 +230,10 @@ export class TailCache {
 
 const EMPTY = Buffer.alloc(0)
 
-/** Releases the batch's memory. @returns its length before the release. */
+/**
+ * Releases the batch's memory.
+ * @returns its length before the release.
+ */
 function releaseBatch(batch: Buffer): number {
   const { length } = batch
   releaseMemory(batch)

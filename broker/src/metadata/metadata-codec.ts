@@ -123,7 +123,10 @@ export function encodeMetadataRecord(record: MetadataRecord): Buffer {
   )
 }
 
-/** Errors: MetadataError. @param where the record's location, for the error message. */
+/**
+ * Errors: MetadataError.
+ * @param where the record's location, for the error message.
+ */
 export function decodeMetadataRecord(bytes: Buffer, where: string): MetadataRecord {
   return decodeVersioned(bytes, recordSchema, where)
 }

@@ -168,7 +168,10 @@ export class MetadataLog implements ReplicatedState {
     await this.#subscriber?.settled(topic)
   }
 
-  /** Proposes records as one atomic batch. Only on the leader. @param nowMs since 1970. */
+  /**
+   * Proposes records as one atomic batch. Only on the leader.
+   * @param nowMs since 1970.
+   */
   append(records: readonly AttributedRecord[], nowMs: number): PendingAppend {
     const builder = new RecordBatchBuilder({ codec: 'none' })
     for (const { value, user } of records) {

@@ -5,7 +5,10 @@ const SECRET_RECORD = /^\{"type":"(credential-set|secret-made)"/
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['salt', 'storedKey', 'serverKey', 'secret'])
 const HIDDEN = '(hidden)'
 
-/** @param value a record value from any topic. @returns the same bytes if they contain no secret. */
+/**
+ * @param value a record value from any topic.
+ * @returns the same bytes if they contain no secret.
+ */
 export function withoutSecrets(value: Buffer): Buffer {
   if (!SECRET_RECORD.test(value.toString('latin1', 1, 32))) return value
   const hide = (name: string, field: unknown): unknown => (SECRET_FIELDS.has(name) ? HIDDEN : field)

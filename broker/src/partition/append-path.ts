@@ -220,7 +220,10 @@ export class AppendPath implements Tickable {
     return this.#propose(batch, header, producer, options, done)
   }
 
-  /** Proposes a non-duplicate batch unless a limit prevents it. @returns the error if it is rejected, else null. */
+  /**
+   * Proposes a non-duplicate batch unless a limit prevents it.
+   * @returns the error if it is rejected, else null.
+   */
   #propose(
     batch: Buffer,
     header: BatchHeader,

@@ -218,7 +218,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /**
    * Calls `listener`, synchronously, when the high watermark or the log start moves, leadership changes, or the replica
-   * stops serving permanently. It must be cheap and must not throw. @returns a function that removes it.
+   * stops serving permanently. It must be cheap and must not throw.
+   * @returns a function that removes it.
    */
   onAdvance(listener: () => void): () => void {
     return this.#listeners.add(listener)

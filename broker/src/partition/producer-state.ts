@@ -249,7 +249,8 @@ export class ProducerState {
   }
 
   /**
-   * Evicts producers last seen before `beforeMs`, unless they have an open transaction. @returns the number evicted.
+   * Evicts producers last seen before `beforeMs`, unless they have an open transaction.
+   * @returns the number evicted.
    */
   expire(beforeMs: number): number {
     let count = 0

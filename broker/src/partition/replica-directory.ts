@@ -150,7 +150,10 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
   return true
 }
 
-/** Removes the directories of abandoned replicas. @param names the candidates; null = list the parent directory. */
+/**
+ * Removes the directories of abandoned replicas.
+ * @param names the candidates; null = list the parent directory.
+ */
 export async function removeStaleReplicas(
   fileSystem: FileSystem,
   directory: string,
@@ -168,7 +171,10 @@ export function withoutStaleSuffix(name: string): string {
   return name.replace(STALE_SUFFIX, '')
 }
 
-/** Renames the directory of an older generation. @param stored that generation; null if unknown. */
+/**
+ * Renames the directory of an older generation.
+ * @param stored that generation; null if unknown.
+ */
 async function renameAsStale(
   fileSystem: FileSystem,
   directory: string,

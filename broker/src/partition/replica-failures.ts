@@ -13,7 +13,10 @@ import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-
 import { removeStaleReplicas } from './replica-directory.ts'
 
 export interface FailureListener {
-  /** Called once, after the replica has stopped serving. @param error the error for waiting producers. */
+  /**
+   * Called once, after the replica has stopped serving.
+   * @param error the error for waiting producers.
+   */
   onStoppedServing(error: StratalogError): void
 }
 

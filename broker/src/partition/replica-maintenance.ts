@@ -9,7 +9,8 @@ import type { ReplicaParts } from './partition-types.ts'
 import { type FinishedEnd, removableEnd } from './unfinished-jobs.ts'
 
 /**
- * Deletes old segments. Never rejects: errors are logged. @returns whether the log start moved.
+ * Deletes old segments. Never rejects: errors are logged.
+ * @returns whether the log start moved.
  * @param leaderStart returns the leader's log start, see retention.ts; 0 if unknown, and on the leader itself.
  * @param finishedEnd null if unfinished jobs expire like other records.
  */
@@ -72,7 +73,8 @@ export function logState(logger: EventLog, name: PartitionName, state: LogState)
 }
 
 /**
- * Deletes whole segments below `offset`. @returns whether the log start was below `offset`.
+ * Deletes whole segments below `offset`.
+ * @returns whether the log start was below `offset`.
  * Errors: see {@link publicError}.
  */
 export async function trimLog({ topic, partition, log }: ReplicaParts, offset: number): Promise<boolean> {

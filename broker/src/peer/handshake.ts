@@ -69,7 +69,10 @@ export function clusterRejection(peer: PeerIdentity, own: PeerIdentity): Rejecti
   return foundingRejection(peer, own)
 }
 
-/** Rejects a peer whose certificate is revoked. Checked for open connections too. @param certificate null without TLS. */
+/**
+ * Rejects a peer whose certificate is revoked. Checked for open connections too.
+ * @param certificate null without TLS.
+ */
 export function revocationRejection(certificate: PeerCertificate | null): Rejection | null {
   return certificate?.isRevoked() ? unavailable('its certificate is revoked') : null
 }

@@ -3,7 +3,10 @@ export class MalformedFrame extends Error {
   override readonly name = 'MalformedFrame'
 }
 
-/** Throws MalformedFrame unless `condition` holds. @param reason describes the defect, without a final period. */
+/**
+ * Throws MalformedFrame unless `condition` holds.
+ * @param reason describes the defect, without a final period.
+ */
 export function wellFormed(condition: boolean, reason: string | (() => string)): asserts condition {
   if (!condition) throw new MalformedFrame(typeof reason === 'string' ? reason : reason())
 }

@@ -35,7 +35,10 @@ export function peerCertificate(
   }
 }
 
-/** Whether the certificate names any broker of the cluster. @param clusterId null accepts any cluster. */
+/**
+ * Whether the certificate names any broker of the cluster.
+ * @param clusterId null accepts any cluster.
+ */
 export function identifiesAnyBroker(certificate: X509Certificate, clusterId: string | null): boolean {
   const name = peerName(0, clusterId ?? '')
   const domain = name.slice(clusterId === null ? name.lastIndexOf('.') : name.indexOf('.'))

@@ -24,7 +24,10 @@ export interface PeerRouterOptions {
   /** The tick loop of the Raft groups. */
   readonly ticks: Pick<TickLoop, 'tickWithin'>
   readonly requests: Pick<PeerRequests, 'receive'>
-  /** Handles an announcement. @returns why the announcement was ignored, or null if it was valid. */
+  /**
+   * Handles an announcement.
+   * @returns why the announcement was ignored, or null if it was valid.
+   */
   readonly onAnnouncement: (kind: string, body: Buffer, from: number) => string | null
   /** Called when a broker becomes reachable. */
   readonly onUp: (brokerId: number) => void

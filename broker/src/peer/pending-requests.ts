@@ -28,7 +28,10 @@ export class PendingRequests {
     return this.#pending.size
   }
 
-  /** Starts a request and passes its id to `send`. @param peerName names the other broker in the timeout error. */
+  /**
+   * Starts a request and passes its id to `send`.
+   * @param peerName names the other broker in the timeout error.
+   */
   begin(peerName: string, kind: string, timeoutMs: number, send: (id: number) => void): Promise<Buffer> {
     const id = this.#freeId()
     return new Promise((resolve, reject) => {

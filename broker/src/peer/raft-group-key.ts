@@ -22,7 +22,10 @@ export interface GroupFields {
 export class GroupKeyWriter {
   #topicId = ''
 
-  /** Sets the fields. @param group a key from `groupKey`; anything else violates an invariant. */
+  /**
+   * Sets the fields.
+   * @param group a key from `groupKey`; anything else violates an invariant.
+   */
   write(group: GroupId, fields: GroupFields): void {
     invariant(typeof group === 'string' && group.startsWith(PREFIX), () => `group ${group} is not a partition's`)
     const topicId = group.slice(PREFIX.length, TOPIC_ID_END)

@@ -142,7 +142,10 @@ export class ReplicaRegistry {
     }
   }
 
-  /** Calls `listener` when replicas are opened or closed. @returns a function that removes it. */
+  /**
+   * Calls `listener` when replicas are opened or closed.
+   * @returns a function that removes it.
+   */
   onChange(listener: () => void): () => void {
     return this.#listeners.add(listener)
   }

@@ -30,7 +30,8 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
   }
 
   /**
-   * Returns the next due replica, or null. @param replicas all replicas; scanned only when no planned check is left.
+   * Returns the next due replica, or null.
+   * @param replicas all replicas; scanned only when no planned check is left.
    */
   next(replicas: Iterable<Replica>, nowMs: number): Replica | null {
     for (let next = this.#planned.pop(); next !== undefined; next = this.#planned.pop()) {

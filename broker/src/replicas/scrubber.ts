@@ -66,7 +66,10 @@ export class Scrubber {
     })
   }
 
-  /** Checks chunks until the rate limit is reached or nothing is due. @returns ms to wait. */
+  /**
+   * Checks chunks until the rate limit is reached or nothing is due.
+   * @returns ms to wait.
+   */
   async #run(): Promise<number> {
     const { replicas, clock, rate, isOn = true } = this.#options
     while (!this.#stopped && current(isOn)) {

@@ -22,7 +22,10 @@ export class BatchBoundaries {
   #next = 0
   #learned: LearnedBatch[] = []
 
-  /** Records an appended batch. @param endOffset exclusive. */
+  /**
+   * Records an appended batch.
+   * @param endOffset exclusive.
+   */
   push(endOffset: number): void {
     if (this.#ends.length < BOUNDARY_COUNT_MAX) this.#ends.push(endOffset)
     else this.#ends[this.#next] = endOffset

@@ -60,7 +60,10 @@ export class CampaignPolicy {
     return this.#members.hasReachableMajority(groups) && elections.enter(this.#group)
   }
 
-  /** Starts the election that waited for a slot, if it is still needed and can be won. @returns whether it started. */
+  /**
+   * Starts the election that waited for a slot, if it is still needed and can be won.
+   * @returns whether it started.
+   */
   startDeferred(): boolean {
     return this.#members.hasReachableMajority(this.#context.groups) && this.#node.standAfterWait()
   }

@@ -10,7 +10,10 @@ export class Confirmations {
     if (node.readIndex(context).kind === 'pending') this.#waiting.set(context, confirmed)
   }
 
-  /** Calls the waiter of a completed ReadIndex request. @param context the id in the node's read state. */
+  /**
+   * Calls the waiter of a completed ReadIndex request.
+   * @param context the id in the node's read state.
+   */
   confirm(context: number): void {
     const confirmed = this.#waiting.get(context)
     this.#waiting.delete(context)

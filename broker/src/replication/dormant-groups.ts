@@ -51,7 +51,10 @@ export class DormantGroups implements Tickable {
     return this.#groupCount() > this.#awakeCountMax
   }
 
-  /** Makes the group dormant if elections are deferred. @returns whether it did. */
+  /**
+   * Makes the group dormant if elections are deferred.
+   * @returns whether it did.
+   */
   add(group: DormantGroup): boolean {
     if (!this.isEnabled) return false
     if (this.#preferred.size + this.#others.size === 0) this.#skippedWakeupCount = SKIPPED_WAKEUPS_MAX

@@ -10,7 +10,10 @@ import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'
 
 /** A group that campaigns. */
 export interface Candidate {
-  /** Called when a slot is free for the deferred election. @returns whether the election starts. */
+  /**
+   * Called when a slot is free for the deferred election.
+   * @returns whether the election starts.
+   */
   startDeferredElection(): boolean
 }
 

@@ -21,7 +21,10 @@ export class FollowerLag {
     return this.#leaderCommit
   }
 
-  /** @param ownCommit the follower's high watermark. @param nowMs monotonic. */
+  /**
+   * @param ownCommit the follower's high watermark.
+   * @param nowMs monotonic.
+   */
   observe(leaderCommit: number, ownCommit: number, nowMs: number): void {
     this.#leaderCommit = Math.max(this.#leaderCommit, leaderCommit)
     if (ownCommit < this.#target) return

@@ -121,7 +121,10 @@ export class ReplicaLiveness {
   #periodStart: Position
   #periodStartBefore: Position
 
-  /** @param periodTicks the length of a period. @param end the end of this node's log. */
+  /**
+   * @param periodTicks the length of a period.
+   * @param end the end of this node's log.
+   */
   constructor(periodTicks: number, end: Position) {
     this.#periodTicks = periodTicks
     this.#periodStart = end

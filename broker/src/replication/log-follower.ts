@@ -116,7 +116,10 @@ export class LogFollower {
     return this.#stoppedBy
   }
 
-  /** Starts applying. @param log the reopened replica, if the first one has failed. */
+  /**
+   * Starts applying.
+   * @param log the reopened replica, if the first one has failed.
+   */
   start(log: ReplicatedLog = this.#log): void {
     this.#stopListening()
     this.#log = log

@@ -76,7 +76,10 @@ export class LostLogDetector {
     return { node: from, detail }
   }
 
-  /** Records a contradiction. @returns whether it has lasted long enough. */
+  /**
+   * Records a contradiction.
+   * @returns whether it has lasted long enough.
+   */
   #recordContradiction(key: string | NodeId, agreed: Position): boolean {
     const nowMs = this.#clock.monotonicMs()
     this.#contradictions ??= new Map()

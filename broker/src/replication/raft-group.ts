@@ -230,7 +230,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (this.#undrainedBytes >= DRAIN_BYTES) this.#drain()
   }
 
-  /** Handles a message from another node. @returns null if the message is deferred until a log read, or dropped. */
+  /**
+   * Handles a message from another node.
+   * @returns null if the message is deferred until a log read, or dropped.
+   */
   step(message: Message<Buffer>): StepResult | null {
     if (this.#stopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
     const defect = message.type === 'append' ? entriesDefect(message.entries) : null

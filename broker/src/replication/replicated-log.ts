@@ -39,7 +39,10 @@ export interface ReplicatedLog {
    */
   confirmLeadership(confirmed: () => void): void
 
-  /** Calls `listener`, synchronously, when a property may have changed. @returns a function that removes it. */
+  /**
+   * Calls `listener`, synchronously, when a property may have changed.
+   * @returns a function that removes it.
+   */
   onAdvance(listener: () => void): () => void
 }
 

@@ -35,7 +35,10 @@ export class CallMeter {
     this.#times.observe(seconds)
   }
 
-  /** Counts an error. @param code must come from a fixed set, because each code gets its own counter. */
+  /**
+   * Counts an error.
+   * @param code must come from a fixed set, because each code gets its own counter.
+   */
   failed(code: string): void {
     this.#errors ??= new Map()
     this.#errors.set(code, (this.#errors.get(code) ?? 0) + 1)

@@ -90,7 +90,10 @@ export class FetchMemory {
     return Math.max(this.smallResponseBytes, Math.floor(this.limitBytes / 2) - this.#usedBytes)
   }
 
-  /** Calls `listener` whenever a reader starts to wait. @returns a function that removes the listener. */
+  /**
+   * Calls `listener` whenever a reader starts to wait.
+   * @returns a function that removes the listener.
+   */
   onContention(listener: () => void): () => void {
     return this.#contention.add(listener)
   }

@@ -6,7 +6,10 @@ const NO_LISTENERS: Set<() => void> = new Set()
 export class Listeners {
   #listeners = NO_LISTENERS
 
-  /** The listener must be cheap and must not throw. @returns a function that removes it. */
+  /**
+   * The listener must be cheap and must not throw.
+   * @returns a function that removes it.
+   */
   add(listener: () => void): () => void {
     if (this.#listeners === NO_LISTENERS) this.#listeners = new Set()
     this.#listeners.add(listener)

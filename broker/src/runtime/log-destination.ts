@@ -20,7 +20,10 @@ const LAST_LINE_PAUSE_MS = 10
 
 const NEWLINE = 0x0a
 
-/** Formats the line that reports a loss. @param reason a code such as `ENOSPC`. */
+/**
+ * Formats the line that reports a loss.
+ * @param reason a code such as `ENOSPC`.
+ */
 export type LossNotice = (lostCount: number, reason: string) => string
 
 /** A destination for pino. Never throws. */
@@ -64,7 +67,10 @@ export class LogDestination {
     }
   }
 
-  /** Writes a notice about dropped lines, if there are any. @returns false if the notice could not be written. */
+  /**
+   * Writes a notice about dropped lines, if there are any.
+   * @returns false if the notice could not be written.
+   */
   #reportLoss(): boolean {
     if (this.#lostCount === 0) return true
     if (!this.#tryWrite(this.#notice(this.#lostCount, this.#reason))) return false

@@ -9,7 +9,10 @@ export class Teardown {
     this.#logger = logger
   }
 
-  /** Adds a step, which runs before all steps that were added earlier. @param what names the step in the log. */
+  /**
+   * Adds a step, which runs before all steps that were added earlier.
+   * @param what names the step in the log.
+   */
   add(what: string, undo: () => void | Promise<void>): void {
     this.#steps.push({ what, undo })
   }

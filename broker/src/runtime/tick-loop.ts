@@ -6,7 +6,10 @@
 import type { Clock } from './clock.ts'
 
 export interface Tickable {
-  /** @param nowMs as `Clock.monotonicMs`. @returns whether to keep ticking. Must not throw. */
+  /**
+   * @param nowMs as `Clock.monotonicMs`.
+   * @returns whether to keep ticking. Must not throw.
+   */
   tick(nowMs: number): boolean
 }
 

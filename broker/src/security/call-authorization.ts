@@ -41,7 +41,10 @@ export class CallAuthorization {
     return this.#revocation ?? this.#checkIdentity()
   }
 
-  /** Revokes the whole call when `check` fails. @param permission the key by which checks are deduplicated. */
+  /**
+   * Revokes the whole call when `check` fails.
+   * @param permission the key by which checks are deduplicated.
+   */
   require(permission: string, check: Check): void {
     this.#permissions ??= new Map()
     this.#permissions.set(permission, check)
@@ -64,7 +67,8 @@ export class CallAuthorization {
 
   /**
    * Calls `listener` after each re-check that does not revoke the call. Handlers use this to re-check resources that
-   * they authorize individually. @returns the unsubscribe function.
+   * they authorize individually.
+   * @returns the unsubscribe function.
    */
   onRecheck(listener: () => void): () => void {
     this.#recheckListeners ??= new Set()

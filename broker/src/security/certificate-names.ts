@@ -17,7 +17,10 @@ export class CertificateNames {
     this.#rules = parseNameRules(rules)
   }
 
-  /** @param certificate DER. @returns null if no rule matches or the result is empty. */
+  /**
+   * @param certificate DER.
+   * @returns null if no rule matches or the result is empty.
+   */
   principalOf(certificate: Buffer): Principal | null {
     const subject = subjectName(certificate)
     for (const rule of this.#rules) {

@@ -24,7 +24,10 @@ export class FailureDelays {
     this.#delayMs = delayMs
   }
 
-  /** Records a failure. @returns the delay of its response, in ms. */
+  /**
+   * Records a failure.
+   * @returns the delay of its response, in ms.
+   */
   failed(address: string, nowMs: number): number {
     const chargedMs = Math.max(0, (this.#chargedUntilMs.get(address) ?? 0) - nowMs) + DEBT_PER_FAILURE_MS
     const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, chargedMs - TOLERATED_DEBT_MS))

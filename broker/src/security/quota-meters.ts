@@ -64,7 +64,10 @@ export class QuotaMeters {
     return this.#limits.size > 0
   }
 
-  /** Records past usage. @returns the throttle time, in ms. */
+  /**
+   * Records past usage.
+   * @returns the throttle time, in ms.
+   */
   spend(user: QuotaUser, amount: number): number {
     const waitMs = this.#meterOf(user)?.spend(amount, this.#options.clock.monotonicMs()) ?? 0
     if (waitMs > 0) this.excessCount++

@@ -26,7 +26,10 @@ export class RateQuota {
     return (this.limitPerSecond * BURST_WINDOW_MS) / 1000
   }
 
-  /** Records an amount, which is always admitted; a negative amount is a refund. @returns as {@link waitMs}. */
+  /**
+   * Records an amount, which is always admitted; a negative amount is a refund.
+   * @returns as {@link waitMs}.
+   */
   spend(amount: number, nowMs: number): number {
     this.#payOff(nowMs)
     this.#debt += amount

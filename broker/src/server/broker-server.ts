@@ -9,7 +9,8 @@ export interface ProtocolServer {
   /** Called when the broker is ready, before the first connection. */
   admit(): void
   /**
-   * Rejects new work, responds to received requests and ends all streams. @returns whether all ended within `graceMs`.
+   * Rejects new work, responds to received requests and ends all streams.
+   * @returns whether all ended within `graceMs`.
    */
   drain(graceMs: number): Promise<boolean>
   /** Called after the protocol's connections have been closed. */
@@ -62,7 +63,10 @@ export class BrokerServer {
     this.#port.admit()
   }
 
-  /** Completes received requests and accepts no more. @returns whether that finished within `graceMs`. */
+  /**
+   * Completes received requests and accepts no more.
+   * @returns whether that finished within `graceMs`.
+   */
   async drain(graceMs: number): Promise<boolean> {
     this.#isServing = false
     const drained = Promise.all(this.#protocols.map((protocol) => protocol.drain(graceMs)))

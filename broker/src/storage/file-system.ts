@@ -17,7 +17,10 @@ export interface OpenOptions {
 /** At most one write at a time; reads may run in parallel. */
 export interface FileHandle {
   readonly path: string
-  /** Fills `buffer` from a byte position. @returns bytes read; fewer only at the end of the file. */
+  /**
+   * Fills `buffer` from a byte position.
+   * @returns bytes read; fewer only at the end of the file.
+   */
   read(buffer: Uint8Array, position: number): Promise<number>
   /** Writes all buffers in sequence. Durability: page cache. A failure may leave a prefix. */
   write(buffers: readonly Uint8Array[], position: number): Promise<void>

@@ -18,7 +18,8 @@ async function temporaryFolder(): Promise<string> {
 }
 
 /**
- * Limits the size of every file of this process, in bytes; null for no limit. @returns false where that is impossible.
+ * Limits the size of every file of this process, in bytes; null for no limit.
+ * @returns false where that is impossible.
  */
 async function limitFileSize(bytes: number | null): Promise<boolean> {
   const limit = `--fsize=${bytes ?? 'unlimited'}:`

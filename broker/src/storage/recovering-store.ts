@@ -29,7 +29,10 @@ export interface RecoveringStoreOptions {
 export interface WriteStall {
   /** The recurring error; null while writes succeed, and during the first retry after a failure. */
   readonly stalledBy: StoreError | null
-  /** Calls `listener` when a stall begins. @returns a function that removes it. */
+  /**
+   * Calls `listener` when a stall begins.
+   * @returns a function that removes it.
+   */
   onStall(listener: () => void): () => void
 }
 
@@ -256,7 +259,10 @@ function sizeOf(operations: readonly StoreOperation[]): number {
   return sizeBytes
 }
 
-/** Wraps a broker's store and logs its failures. @param onLost see {@link RecoveringStoreOptions}. */
+/**
+ * Wraps a broker's store and logs its failures.
+ * @param onLost see {@link RecoveringStoreOptions}.
+ */
 export function coreStore(
   store: KeyValueStore,
   clock: Clock,

@@ -67,7 +67,10 @@ export class SharedSyncPolicy {
     this.#separateMs = averageMs + (durationMs - averageMs) * NEWEST_WEIGHT
   }
 
-  /** Records a successful shared sync. @returns false if shared syncs have become slower than separate ones. */
+  /**
+   * Records a successful shared sync.
+   * @returns false if shared syncs have become slower than separate ones.
+   */
   recordShared(requestCount: number, durationMs: number, nowMs: number): boolean {
     const { separateCountMax, sharedCountMin } = this.#options
     if (requestCount >= sharedCountMin) this.#busyUntilMs = nowMs + BUSY_MS
@@ -78,7 +81,10 @@ export class SharedSyncPolicy {
     return this.#excessMs <= EXCESS_MS_MAX
   }
 
-  /** Stops sharing for a while. @returns the length of the pause, ms. */
+  /**
+   * Stops sharing for a while.
+   * @returns the length of the pause, ms.
+   */
   pause(nowMs: number): number {
     const isConsecutive = nowMs < this.#pausedUntilMs + PAUSE_RESET_MS
     this.#pauseMs = isConsecutive ? Math.min(2 * this.#pauseMs, PAUSE_MS_MAX) : PAUSE_MS_MIN

@@ -8,7 +8,10 @@
 import * as fs from 'node:fs'
 import { release } from 'node:os'
 
-/** Calls the C library's `syncfs` off the main thread. @returns false if it is not available. */
+/**
+ * Calls the C library's `syncfs` off the main thread.
+ * @returns false if it is not available.
+ */
 export type SyncFileSystem = (descriptor: number) => Promise<boolean>
 
 export interface SharedSync {

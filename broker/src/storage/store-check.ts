@@ -9,8 +9,8 @@ import { LevelStore } from './level-store.ts'
 /**
  * Reads every row of a temporary copy of the store. A copy is used because opening a store changes its files.
  *
- * @param dataDir a broker's data directory. @returns why the store cannot be used, or null. Errors: those of the file
- * system.
+ * @param dataDir a broker's data directory.
+ * @returns why the store cannot be used, or null. Errors: those of the file system.
  */
 export async function verifyStore(dataDir: string): Promise<string | null> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-store-'))

@@ -28,7 +28,10 @@ after(async () => {
   await Promise.all(brokers.map((each) => each.close()))
 })
 
-/** As `kafka-configs --alter --entity-type brokers` sends it. @param resourceName empty = all brokers. */
+/**
+ * As `kafka-configs --alter --entity-type brokers` sends it.
+ * @param resourceName empty = all brokers.
+ */
 async function alter(resourceName: string, name: string, value: string | null): Promise<readonly [number, string]> {
   const configs = [{ name, configOperation: value === null ? DELETE : SET, value }]
   const resources = [{ resourceType: BROKER, resourceName, configs }]

@@ -47,7 +47,10 @@ async function start(t: TestContext, { recordBytesMax = 64 * MIB, creditBytes = 
   const starts = [{ handle: 1, topic: 't', partition: 0, offset: 0, creditBytes }]
   stream.send({ starts, wantsDataConnection: true, recordBytesMax })
   const ticket = () => stream.next(({ dataTicket }) => dataTicket.length > 0 && dataTicket, 'a ticket')
-  /** Resolves when the first credit is used. @returns what comes on the data connection, then and later. */
+  /**
+   * Resolves when the first credit is used.
+   * @returns what comes on the data connection, then and later.
+   */
   async function openData(): Promise<{ socket: Socket; moved: Responses }> {
     const moved: Responses[number][] = []
     const reader = new DataFrameReader(64 * MIB, (response) => void moved.push(response))

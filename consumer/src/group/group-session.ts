@@ -82,7 +82,10 @@ export class GroupSession<K, V> {
     this.member.dispatch((membership, nowMs) => membership.start(nowMs))
   }
 
-  /** @param sinceMs see {@link DeliveredEntry}. @returns null if the member no longer owns the partition. */
+  /**
+   * @param sinceMs see {@link DeliveredEntry}.
+   * @returns null if the member no longer owns the partition.
+   */
   trackDelivery(state: PartitionState, item: Item<K, V>, sinceMs: number | null): DeliveredEntry | null {
     const tracker = this.handover.partitionOf(state)?.tracker
     if (!tracker) return null
@@ -101,8 +104,8 @@ export class GroupSession<K, V> {
   }
 
   /**
-   * Releases all partitions gracefully and leaves. @param timeoutMs undefined = the default; a later call may shorten
-   * it.
+   * Releases all partitions gracefully and leaves.
+   * @param timeoutMs undefined = the default; a later call may shorten it.
    */
   async close(timeoutMs: number | undefined): Promise<void> {
     if (!this.ended.aborted) this.member.close(timeoutMs)

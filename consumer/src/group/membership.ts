@@ -251,7 +251,8 @@ export class Membership {
   }
 
   /**
-   * Releases all partitions and leaves permanently. @param withinMs after this time the remaining ones count as lost.
+   * Releases all partitions and leaves permanently.
+   * @param withinMs after this time the remaining ones count as lost.
    */
   close(nowMs: number, withinMs: number): MemberEffect[] {
     if (this.#goal === 'end') return []
@@ -369,7 +370,10 @@ export class Membership {
     return this.#flushEffects(nowMs)
   }
 
-  /** Starts leaving or sends a heartbeat if either is due. @returns all pending effects. */
+  /**
+   * Starts leaving or sends a heartbeat if either is due.
+   * @returns all pending effects.
+   */
   #flushEffects(nowMs: number): MemberEffect[] {
     if (this.#goal !== 'member' && this.#owned.size === 0 && this.#isSending) this.#leave()
     if (this.#goal === 'end' && this.#stage === 'out') {

@@ -149,7 +149,10 @@ export class OffsetTracker {
     return position
   }
 
-  /** Records the first delivery of a record or batch. @param offset not below any offset delivered before. */
+  /**
+   * Records the first delivery of a record or batch.
+   * @param offset not below any offset delivered before.
+   */
   deliver(offset: number, nextOffset: number, leaderEpoch: number, sinceMs: number | null): DeliveredEntry {
     const last = this.#entries.at(-1)
     invariant(nextOffset > offset, 'a delivered range is not empty')
@@ -168,7 +171,10 @@ export class OffsetTracker {
     this.#processing.add(entry)
   }
 
-  /** Splits an abandoned batch that is redelivered record by record. @param offsets the offsets of its records. */
+  /**
+   * Splits an abandoned batch that is redelivered record by record.
+   * @param offsets the offsets of its records.
+   */
   splitBatch(entry: DeliveredEntry, offsets: readonly number[]): void {
     const index = this.#entries.indexOf(entry, this.#head)
     invariant(index >= 0 && entry.state === 'abandoned', 'only an abandoned batch is redelivered')

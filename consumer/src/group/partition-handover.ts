@@ -59,7 +59,8 @@ export class PartitionHandover {
   #lastHook: Promise<void> = Promise.resolve()
 
   /**
-   * @param ended aborted when the member has left. @param onProcessingEnded called when a record is no longer being processed.
+   * @param ended aborted when the member has left.
+   * @param onProcessingEnded called when a record is no longer being processed.
    */
   constructor(
     context: GroupContext,

@@ -32,7 +32,10 @@ export class StalledHandlerDetector {
   /** The detector's clock: the time for which the process has been running, excluding pauses, in ms. */
   nowMs = 0
 
-  /** @param onStalled called once for each entry. @param onClockGap called before anything else that is due. */
+  /**
+   * @param onStalled called once for each entry.
+   * @param onClockGap called before anything else that is due.
+   */
   constructor(
     options: ResolvedSubscribeOptions,
     partitions: () => Iterable<GroupPartition>,

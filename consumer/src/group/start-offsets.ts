@@ -126,8 +126,8 @@ export class StartOffsets {
   }
 
   /**
-   * Resolves when every partition has its start offset or is being revoked. @param onStart called as soon as some start
-   * offsets are known.
+   * Resolves when every partition has its start offset or is being revoked.
+   * @param onStart called as soon as some start offsets are known.
    */
   async locate(
     partitions: readonly GroupPartition[],

@@ -52,7 +52,10 @@ export class DeadLetterQueue<_Value = unknown> {
     this.#letters = new QueueBacklog(calls, source + DEAD_SUFFIX, source + DEAD_SUFFIX, BYTES_SERDE)
   }
 
-  /** Returns the oldest dead letters. @param count default 10; at most 1,000. */
+  /**
+   * Returns the oldest dead letters.
+   * @param count default 10; at most 1,000.
+   */
   peek(count?: number, options: QueueCallOptions = {}): Promise<DeadLetter[]> {
     return this.#calls.track(async () => (await this.#letters.peek(count, options)).map(letterOf))
   }
@@ -97,7 +100,10 @@ export class DeadLetterQueue<_Value = unknown> {
     })
   }
 
-  /** Drops one dead letter. @returns false if it does not exist. */
+  /**
+   * Drops one dead letter.
+   * @returns false if it does not exist.
+   */
   removeJob(id: string, options: QueueCallOptions = {}): Promise<boolean> {
     return this.#calls.track(() => this.#letters.removeJob(id, options))
   }

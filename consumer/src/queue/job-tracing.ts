@@ -36,7 +36,8 @@ export interface JobTrace {
 const PROCESS = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')
 
 /**
- * Traces jobs that are not sent by a producer. @param send receives the records, including any changes by subscribers.
+ * Traces jobs that are not sent by a producer.
+ * @param send receives the records, including any changes by subscribers.
  */
 export async function tracePut<Result>(
   records: readonly JobRecord[],

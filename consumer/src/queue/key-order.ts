@@ -28,7 +28,10 @@ export class KeyOrder {
   /** The last stage of each key that has puts in flight. */
   readonly #stages = new Map<string, Stage>()
 
-  /** Registers a put. @param route equal for puts whose order the transport preserves; null if it preserves none. */
+  /**
+   * Registers a put.
+   * @param route equal for puts whose order the transport preserves; null if it preserves none.
+   */
   enter(key: string, route: string | null): Turn {
     const last = this.#stages.get(key)
     const isShared = route !== null && last?.route === route && last.putCount > 0

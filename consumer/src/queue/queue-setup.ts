@@ -173,7 +173,10 @@ export class QueueSetup {
     this.#isRunning = false
   }
 
-  /** Makes one attempt to create the queue. @returns the waiters whose requests the attempt included. */
+  /**
+   * Makes one attempt to create the queue.
+   * @returns the waiters whose requests the attempt included.
+   */
   async #attempt(signal: AbortSignal): Promise<ReadonlySet<Waiter>> {
     const { client } = this.#calls
     const queue = this.#name

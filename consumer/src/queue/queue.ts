@@ -170,7 +170,10 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#calls.track(() => this.#backlog.stats(options, (signal) => this.#setup.createIfAllowed(signal)))
   }
 
-  /** The next jobs, without taking them. @param count default 10; at most 1,000. */
+  /**
+   * The next jobs, without taking them.
+   * @param count default 10; at most 1,000.
+   */
   peek(count?: number, options: QueueCallOptions = {}): Promise<PeekedJob<T>[]> {
     return this.#calls.track(() => this.#backlog.peek(count, options))
   }
@@ -190,7 +193,10 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#backlog.scheduled('delayedJobs', options)
   }
 
-  /** @param id `job.id`, or what `put` returned. @returns null if the job is finished or unknown. */
+  /**
+   * @param id `job.id`, or what `put` returned.
+   * @returns null if the job is finished or unknown.
+   */
   getJob(id: string, options: QueueCallOptions = {}): Promise<JobInfo<T> | ScheduledJob<T> | null> {
     return this.#calls.track(() => this.#backlog.getJob(id, options))
   }

@@ -204,7 +204,10 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     if (header.leaderEpoch !== leaderEpoch) throw logRewritten(this.split, header.leaderEpoch)
   }
 
-  /** Skips deleted offsets if that is what the error reports and `onDeleted` allows it. @returns whether it did. */
+  /**
+   * Skips deleted offsets if that is what the error reports and `onDeleted` allows it.
+   * @returns whether it did.
+   */
   #skipDeleted(error: unknown): boolean {
     if (this.#options.onDeleted !== 'skip' || !isStratalogError(error, 'OFFSET_OUT_OF_RANGE')) return false
     const logStartOffset = Number(error.metadata['logStartOffset'])

@@ -22,7 +22,10 @@ export function numbered(from: number, count: number): RecordInput[] {
   }))
 }
 
-/** Writes the batches in order. @returns their base offsets, once all are acknowledged by all replicas. */
+/**
+ * Writes the batches in order.
+ * @returns their base offsets, once all are acknowledged by all replicas.
+ */
 export async function produceRaw(
   client: Client,
   { topic, partition = 0, codec, batches }: RawProduce,

@@ -56,7 +56,10 @@ export class Installation {
     }
   }
 
-  /** Installs a package from the registry outside the application. @returns its directory. */
+  /**
+   * Installs a package from the registry outside the application.
+   * @returns its directory.
+   */
   async installTool(name: string, version: string): Promise<string> {
     const prefix = join(this.#directory, `${name}-${version}`)
     await mkdir(prefix)

@@ -57,7 +57,10 @@ export class BrokerProcesses implements AsyncDisposable {
     return this.#brokers[brokerId - 1]!.address
   }
 
-  /** Fills the small disk of a broker. @returns a function that frees the space. */
+  /**
+   * Fills the small disk of a broker.
+   * @returns a function that frees the space.
+   */
   fillDisk(brokerId: number): () => void {
     const { child } = this.#brokers[brokerId - 1]!
     const disk = join(rootSeenBy(child), this.#directory, String(brokerId))
@@ -82,8 +85,8 @@ export class BrokerProcesses implements AsyncDisposable {
 }
 
 /**
- * Resolves when the broker is ready, and rejects with its log if it exits first. @param disk directory for a small
- * disk, or null.
+ * Resolves when the broker is ready, and rejects with its log if it exits first.
+ * @param disk directory for a small disk, or null.
  */
 async function startBroker(settings: Readonly<Record<string, string>>, disk: string | null): Promise<BrokerProcess> {
   const flags = Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`])

@@ -58,7 +58,10 @@ async function open(url: string): Promise<Page> {
   return page
 }
 
-/** Calls `fetch` in the page. @returns the status; 0 if the browser blocks the request or hides the response. */
+/**
+ * Calls `fetch` in the page.
+ * @returns the status; 0 if the browser blocks the request or hides the response.
+ */
 function statusOf(page: Page, url: string, init: PageRequest): Promise<number> {
   return page.evaluate(
     ([url, init]) =>

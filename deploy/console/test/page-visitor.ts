@@ -75,7 +75,10 @@ export class PageVisitor implements AsyncDisposable {
     await this.page.waitForFunction(() => document.activeElement?.tagName === 'INPUT')
   }
 
-  /** Checks the current page. @param expected console errors to ignore. */
+  /**
+   * Checks the current page.
+   * @param expected console errors to ignore.
+   */
   async check(name: string, expected?: RegExp): Promise<void> {
     const { page } = this
     mkdirSync(PICTURES, { recursive: true })

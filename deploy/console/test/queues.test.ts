@@ -62,7 +62,10 @@ async function openTab(name: string, text: string | RegExp): Promise<void> {
   await visitor.waitFor(text)
 }
 
-/** Submits the open dialog. @param confirmation what must be typed first. */
+/**
+ * Submits the open dialog.
+ * @param confirmation what must be typed first.
+ */
 async function submit(name: string, confirmation?: string): Promise<void> {
   const dialog = visitor.page.getByRole('dialog')
   const button = dialog.getByRole('button', { name, exact: true })

@@ -53,12 +53,18 @@ export function usageError(message: string, hint: string): CommandError {
   return new CommandError('USAGE', message, hint, EXIT_STATUS.usage)
 }
 
-/** The user has stopped the command. @param hint how to continue. */
+/**
+ * The user has stopped the command.
+ * @param hint how to continue.
+ */
 export function interruptedError(message: string, hint: string): CommandError {
   return new CommandError('INTERRUPTED', message, hint, EXIT_STATUS.interrupted)
 }
 
-/** A file that the user named and that cannot be opened or read. @param cause Node's error. */
+/**
+ * A file that the user named and that cannot be opened or read.
+ * @param cause Node's error.
+ */
 export function fileError(path: string, cause: unknown): CommandError {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown'
   if (code === 'ENOENT') {
@@ -67,7 +73,10 @@ export function fileError(path: string, cause: unknown): CommandError {
   return new CommandError('FILE_UNREADABLE', `${path} cannot be read (${code})`, 'check its permissions and type')
 }
 
-/** Standard output cannot be written. @param cause Node's error. */
+/**
+ * Standard output cannot be written.
+ * @param cause Node's error.
+ */
 export function outputError(cause: NodeJS.ErrnoException): CommandError {
   const message = `standard output cannot be written (${cause.code ?? cause.message})`
   return new CommandError('OUTPUT_FAILED', message, 'the output may end in the middle of a line')

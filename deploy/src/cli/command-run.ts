@@ -28,7 +28,10 @@ export class CommandRun {
     }
   }
 
-  /** Prints a failure on standard error. @returns the exit status of the first one. */
+  /**
+   * Prints a failure on standard error.
+   * @returns the exit status of the first one.
+   */
   fail(thrown: unknown): Promise<number> {
     this.#failure ??= this.#print(thrown)
     return this.#failure

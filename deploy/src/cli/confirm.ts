@@ -13,7 +13,10 @@ export interface Confirmation {
   readonly refusal: string
 }
 
-/** Resolves if the user confirms. Errors: `USAGE`. @param yes whether `--yes` was given. */
+/**
+ * Resolves if the user confirms. Errors: `USAGE`.
+ * @param yes whether `--yes` was given.
+ */
 export async function confirm(confirmation: Confirmation, yes: boolean): Promise<void> {
   if (yes) return
   const { warning, name, refusal } = confirmation

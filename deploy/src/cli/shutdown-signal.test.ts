@@ -7,7 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** Longer than the time in which all signals from one Ctrl-C arrive. */
 const NEXT_PRESS_MS = 700
 
-/** Sends two signals to a command with a slow graceful shutdown. @returns its exit status. */
+/**
+ * Sends two signals to a command with a slow graceful shutdown.
+ * @returns its exit status.
+ */
 async function statusAfterTwo(signal: 'SIGINT' | 'SIGTERM'): Promise<number> {
   const script = `
     import { ShutdownSignal } from '${new URL('./shutdown-signal.ts', import.meta.url)}'

@@ -18,7 +18,10 @@ async function valuesOf(broker: EmbeddedBroker, topic: string): Promise<string[]
   return values
 }
 
-/** Runs a program in a separate process. @returns its output. */
+/**
+ * Runs a program in a separate process.
+ * @returns its output.
+ */
 function runProgram(text: string): Promise<string> {
   const program = `import { createQueue } from '@stratalog/consumer'
     import { embed } from ${JSON.stringify(fileURLToPath(new URL('./embed.ts', import.meta.url)))}

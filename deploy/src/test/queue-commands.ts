@@ -29,7 +29,10 @@ export class QueueCommands {
     return runCommand(['queue', ...words], { bootstrap: this.#bootstrap, input })
   }
 
-  /** Asserts success. @returns standard output. */
+  /**
+   * Asserts success.
+   * @returns standard output.
+   */
   async text(args: string | readonly string[], input: Buffer | string = ''): Promise<string> {
     const { status, stdout, stderr } = await this.run(args, input)
     assert.equal(status, 0, stderr)

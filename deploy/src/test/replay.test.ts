@@ -370,7 +370,10 @@ describe('stratalog replay', () => {
   })
 })
 
-/** Flips a byte in the records of the batch in the middle of a segment file. @returns the file. */
+/**
+ * Flips a byte in the records of the batch in the middle of a segment file.
+ * @returns the file.
+ */
 function damage(dataDir: string, topic: string): string {
   const dir = join(dataDir, 'topics', `${topic}-0`)
   const path = join(dir, readdirSync(dir).find((name) => name.endsWith('.log')) ?? '')

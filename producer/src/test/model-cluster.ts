@@ -75,7 +75,10 @@ export class ModelPartition {
     return this.log.filter((_, offset) => !this.open.has(offset) && !this.aborted.has(offset))
   }
 
-  /** Writes a marker. @param producerEpoch one above that of the transaction. */
+  /**
+   * Writes a marker.
+   * @param producerEpoch one above that of the transaction.
+   */
   endTransaction(producerId: number, producerEpoch: number, commits: boolean): void {
     const known = this.producers.get(producerId)
     if (known !== undefined && known.epoch >= producerEpoch) return

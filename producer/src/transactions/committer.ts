@@ -137,7 +137,10 @@ export class Committer {
     }
   }
 
-  /** Aborts a transaction in the background. @param groupIds the groups in which offsets may be staged. */
+  /**
+   * Aborts a transaction in the background.
+   * @param groupIds the groups in which offsets may be staged.
+   */
   abort(writer: BatchWriter, identity: TransactionIdentity, groupIds: readonly string[], reason: StratalogError): void {
     const { identities, endRequests, logger } = this.#options
     writer.stop(reason)
@@ -156,7 +159,10 @@ export class Committer {
     this.#aborts.add(aborting)
   }
 
-  /** Waits for the writes, stages the offsets and commits. @returns `null` if the transaction was committed. */
+  /**
+   * Waits for the writes, stages the offsets and commits.
+   * @returns `null` if the transaction was committed.
+   */
   async #finish(
     writer: BatchWriter,
     identity: TransactionIdentity,
@@ -232,8 +238,8 @@ export class Committer {
   }
 
   /**
-   * Whether this commit error means that the transaction was or will be aborted. @param requestedMs time of the first
-   * request, in ms since 1970.
+   * Whether this commit error means that the transaction was or will be aborted.
+   * @param requestedMs time of the first request, in ms since 1970.
    */
   #isAborted({ code }: StratalogError, requestedMs: number): boolean {
     const isRemembered = this.#options.writers.environment.now() - requestedMs < OUTCOME_KEPT_MS

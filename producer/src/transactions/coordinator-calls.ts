@@ -40,7 +40,8 @@ export interface CoordinatorCalls {
   /** Requests up to `count` identities; returns at least one. */
   readonly init: (count: number, timeoutMs: number) => Promise<readonly TransactionIdentity[]>
   /**
-   * Ends transactions and returns one result for each, in order. @param coordinatorId the broker to call; `null` = any.
+   * Ends transactions and returns one result for each, in order.
+   * @param coordinatorId the broker to call; `null` = any.
    */
   readonly end: (
     endings: readonly EndRequest[],

@@ -46,7 +46,10 @@ export class SeriesLane<Input extends LaneInput> {
     if (this.accepts(input)) this.#inputs.push(input)
   }
 
-  /** Called when an input has finished. @returns the number of inputs that became ready. */
+  /**
+   * Called when an input has finished.
+   * @returns the number of inputs that became ready.
+   */
   advance(): number {
     const before = this.#finishedCount
     while (this.#inputs[this.#finishedCount]?.isFinished) this.#finishedCount++
@@ -84,8 +87,8 @@ export class SeriesLane<Input extends LaneInput> {
   }
 
   /**
-   * Returns the taken inputs to the lane after a failed commit; some may no longer be finished. @returns finished
-   * inputs that will never be committed because the lane was lost.
+   * Returns the taken inputs to the lane after a failed commit; some may no longer be finished.
+   * @returns finished inputs that will never be committed because the lane was lost.
    */
   returned(): Input[] {
     this.#takenCount = 0

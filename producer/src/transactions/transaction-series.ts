@@ -22,7 +22,10 @@ export interface TransactionSeries<K, V, Item> {
   /** Whether too many outputs are waiting for a transaction. No further handler should start until that changes. */
   readonly isFull: boolean
   changed(): Promise<void>
-  /** Adds an input to a lane. @param lane any object that identifies the lane; compared by reference. */
+  /**
+   * Adds an input to a lane.
+   * @param lane any object that identifies the lane; compared by reference.
+   */
   add(lane: object, item: Item): SeriesInput<K, V>
   /**
    * Marks the lane as lost, for example after a rebalance. Only the transaction in progress can still commit its
@@ -78,7 +81,10 @@ export interface SeriesContext<K, V> extends Omit<OutputsContext<K, V>, 'signal'
     offsets: TransactionOffsets,
     signal: AbortSignal,
   ) => Promise<unknown>
-  /** Called when a failed transaction will be retried. @param failureCount the number of consecutive failures. */
+  /**
+   * Called when a failed transaction will be retried.
+   * @param failureCount the number of consecutive failures.
+   */
   readonly onRetry: (error: StratalogError, failureCount: number) => void
 }
 

@@ -52,7 +52,8 @@ export class Notices {
   }
 
   /**
-   * Reports the notice unless the last one about this subject had the same message. @returns whether it was reported.
+   * Reports the notice unless the last one about this subject had the same message.
+   * @returns whether it was reported.
    */
   reportOnce(subject: string, notice: Notice): boolean {
     if (this.#reported.get(subject) === notice.message) return false

@@ -3,7 +3,10 @@
 const POLYNOMIAL = 0x82f6_3b78
 const TABLES = buildTables()
 
-/** CRC-32C of `buffer[start, end)` as uint32. @param seed CRC of the bytes before, 0 at first. */
+/**
+ * CRC-32C of `buffer[start, end)` as uint32.
+ * @param seed CRC of the bytes before, 0 at first.
+ */
 export function crc32cJs(buffer: Uint8Array, start: number, end: number, seed: number): number {
   const t = TABLES
   let crc = ~seed

@@ -16,7 +16,10 @@ const NATIVE_BYTES_MIN = 384
 
 export const crc32cIsNative: boolean = native !== null
 
-/** CRC-32C of `buffer[start, end)` as uint32. @param seed CRC of the bytes before, 0 at first. */
+/**
+ * CRC-32C of `buffer[start, end)` as uint32.
+ * @param seed CRC of the bytes before, 0 at first.
+ */
 export function crc32c(buffer: Uint8Array, start = 0, end: number = buffer.length, seed = 0): number {
   if (native === null || end - start < NATIVE_BYTES_MIN) return crc32cJs(buffer, start, end, seed)
   const range = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)

@@ -66,7 +66,10 @@ export class RecordBatchBuilder {
     return this.#count
   }
 
-  /** Copies the record's bytes. @returns its offset delta: 0, 1, 2... */
+  /**
+   * Copies the record's bytes.
+   * @returns its offset delta: 0, 1, 2...
+   */
   append(record: RecordInput): number {
     return this.#append(record, fieldLength(record.key ?? null), fieldLength(record.value))
   }

@@ -65,7 +65,10 @@ export class RecordCheck {
     return this.#maxTimestamp
   }
 
-  /** Checks at most `recordCountMax` further records. @returns whether the check is finished. */
+  /**
+   * Checks at most `recordCountMax` further records.
+   * @returns whether the check is finished.
+   */
   run(recordCountMax: number = Number.POSITIVE_INFINITY): boolean {
     const records = this.#records
     try {

@@ -151,7 +151,10 @@ function walkHeaders(section: Buffer, start: number, end: number, headers: Recor
   if (reader.position !== end) throw new CorruptMessageError('bytes after the last header', reader.position)
 }
 
-/** Skips a field. @returns its length, -1 for null. */
+/**
+ * Skips a field.
+ * @returns its length, -1 for null.
+ */
 function skipField(reader: VarintReader): number {
   const length = reader.readVarint()
   if (length === -1) return length

@@ -17,7 +17,10 @@ export function segmentFileName(offset: number, kind: SegmentFileKind): string {
   return `${String(offset).padStart(20, '0')}.${kind}`
 }
 
-/** @param name without a directory. @returns null for other files. */
+/**
+ * @param name without a directory.
+ * @returns null for other files.
+ */
 export function parseSegmentFileName(name: string): { offset: Offset; kind: SegmentFileKind } | null {
   const match = SEGMENT_FILE.exec(name)
   if (match === null) return null

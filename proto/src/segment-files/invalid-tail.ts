@@ -15,7 +15,10 @@ const CHUNK_BYTES = 1024 * 1024
 /** Read access to the first `sizeBytes` of a segment file. */
 export interface SegmentBytes {
   readonly sizeBytes: number
-  /** Fills `buffer` from a byte position. @returns bytes read; fewer only at the end of the file. */
+  /**
+   * Fills `buffer` from a byte position.
+   * @returns bytes read; fewer only at the end of the file.
+   */
   read(buffer: Buffer, position: number): Promise<number>
 }
 

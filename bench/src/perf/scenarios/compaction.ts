@@ -134,7 +134,10 @@ class Run {
     })
   }
 
-  /** Waits until no replica changes any more. @returns ms until the last change */
+  /**
+   * Waits until no replica changes any more.
+   * @returns ms until the last change
+   */
   async #waitForCompaction(): Promise<number> {
     const startedMs = performance.now()
     let [lastSizes, sameCount, changedMs] = ['', 0, startedMs]

@@ -42,7 +42,10 @@ function tokens(user: string) {
   return { issued, next }
 }
 
-/** Sends numbers one after the other for three lifetimes. @returns what was sent. */
+/**
+ * Sends numbers one after the other for three lifetimes.
+ * @returns what was sent.
+ */
 async function sendThroughout(send: (value: string) => Promise<unknown>): Promise<string[]> {
   const endMs = performance.now() + LIFETIME_COUNT * LIFETIME_MS
   const sent: string[] = []

@@ -100,7 +100,10 @@ async function readAll(access: Access): Promise<readonly string[]> {
   return values
 }
 
-/** Creates the cluster's security files. @returns the administrator's connection settings. */
+/**
+ * Creates the cluster's security files.
+ * @returns the administrator's connection settings.
+ */
 async function initSecurity({ addresses }: Brokers, { admin }: Client): Promise<Access> {
   const { clusterId } = await admin.describeCluster()
   const hosts = Array.from(addresses, ([brokerId, address]) => ['--broker', `${brokerId}=${address}`])
@@ -114,7 +117,10 @@ async function initSecurity({ addresses }: Brokers, { admin }: Client): Promise<
   return { bootstrap, secured: { ca, user: 'admin', password } }
 }
 
-/** Creates a user that may write and read. @returns its connection settings. */
+/**
+ * Creates a user that may write and read.
+ * @returns its connection settings.
+ */
 async function addUser({ admin }: Client, { bootstrap, secured }: Access): Promise<Access> {
   const [user, password] = ['app', 'secret of app']
   await admin.security.setPassword(user, password)

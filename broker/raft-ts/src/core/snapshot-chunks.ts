@@ -41,7 +41,10 @@ export class SnapshotSender {
   #acknowledged = 0
   #started = false
 
-  /** @param chunkBytes size of a chunk, >= 1. @param window chunks in flight, >= 1. */
+  /**
+   * @param chunkBytes size of a chunk, >= 1.
+   * @param window chunks in flight, >= 1.
+   */
   constructor(position: Position, term: Term, data: Uint8Array, chunkBytes: number, window = 4) {
     invariant(chunkBytes >= 1 && window >= 1, () => `chunks of ${chunkBytes} bytes, ${window} in flight`)
     this.#position = position

@@ -34,7 +34,10 @@ function tickElection<D>(raft: Raft<D>): void {
   campaignOnTimeout(raft)
 }
 
-/** Starts an election that `mayStand` deferred. @returns false if it is no longer needed, e.g. a leader is known. */
+/**
+ * Starts an election that `mayStand` deferred.
+ * @returns false if it is no longer needed, e.g. a leader is known.
+ */
 export function standAfterWait<D>(raft: Raft<D>): boolean {
   if (raft.quiescent || raft.role === 'leader' || raft.priority === 0 || !raft.promotable()) return false
   if (raft.electionElapsed < raft.options.electionTicks) return false

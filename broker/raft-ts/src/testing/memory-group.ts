@@ -188,7 +188,10 @@ export class MemoryGroup {
     }
   }
 
-  /** Simulates a crash and restarts the node from its storage. @param isRecovering see InitialState. */
+  /**
+   * Simulates a crash and restarts the node from its storage.
+   * @param isRecovering see InitialState.
+   */
   restart(id: NodeId, { isRecovering = false }: { readonly isRecovering?: boolean } = {}): void {
     const member = this.at(id)
     member.storage = member.storage.clone()

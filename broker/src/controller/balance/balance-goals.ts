@@ -152,7 +152,10 @@ function diskShares(brokers: readonly BalancedBroker[]): readonly number[] {
 /** The cost of copying as many bytes as an average broker holds, in the unit of {@link GoalLoads.gain}. */
 const COPY_COST = 0.05
 
-/** The cost of copying a replica, in the unit of {@link GoalLoads.gain}. @param meanBytes mean bytes per broker. */
+/**
+ * The cost of copying a replica, in the unit of {@link GoalLoads.gain}.
+ * @param meanBytes mean bytes per broker.
+ */
 export function copyCost({ logBytes }: BalancedPartition, meanBytes: number): number {
   return (COPY_COST * logBytes) / Math.max(BYTES.floor, meanBytes)
 }

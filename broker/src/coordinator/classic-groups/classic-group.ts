@@ -175,7 +175,10 @@ export class ClassicGroup {
     return { protocolType, protocol, generation, leaderId, members }
   }
 
-  /** The join response for the current generation. @param skipsAssignment see {@link JoinResponse}. */
+  /**
+   * The join response for the current generation.
+   * @param skipsAssignment see {@link JoinResponse}.
+   */
   joinResponse(member: ClassicMember, skipsAssignment = false): JoinResponse {
     const { memberId } = member
     const { generation, protocolType } = this

@@ -69,7 +69,10 @@ export function checkCommitter(
   return null
 }
 
-/** Handles LeaveGroup. @returns an error or null for each member. */
+/**
+ * Handles LeaveGroup.
+ * @returns an error or null for each member.
+ */
 export function leaveAll(change: ClassicChange, leaves: readonly ClassicLeave[]): readonly (StratalogError | null)[] {
   const left: string[] = []
   const results = leaves.map((each) => {

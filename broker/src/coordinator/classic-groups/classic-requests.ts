@@ -126,7 +126,10 @@ export class ClassicRequests {
     return this.#table.finish(pending, committed)
   }
 
-  /** See `OffsetRequests.fetch`. @param caller checked only if the group uses server-side assignment. */
+  /**
+   * See `OffsetRequests.fetch`.
+   * @param caller checked only if the group uses server-side assignment.
+   */
   fetch(
     groupId: string,
     caller: MemberIdentity | null,

@@ -79,7 +79,10 @@ export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }:
   return classic === undefined && assignor === '' && topicsVersion > 0 && emptySinceMs === null
 }
 
-/** Converts the group back to client-side assignment if only classic members remain. @returns whether it did. */
+/**
+ * Converts the group back to client-side assignment if only classic members remain.
+ * @returns whether it did.
+ */
 export function maybeConvertToClassic(pending: PendingRecords): boolean {
   const { group, context } = pending
   const { groupId } = group

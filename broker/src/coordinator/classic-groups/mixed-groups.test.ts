@@ -24,7 +24,10 @@ function withClassicMember(): { group: ClassicFixture; memberId: string; generat
   return { group, memberId, generation }
 }
 
-/** Rejoins the member and fetches its assignment. @param owned the partitions that it keeps meanwhile. */
+/**
+ * Rejoins the member and fetches its assignment.
+ * @param owned the partitions that it keeps meanwhile.
+ */
 function rejoin(
   group: ClassicFixture,
   memberId: string,

@@ -106,7 +106,10 @@ export function heartbeatMixed({ group, nowMs }: PendingRecords, identity: Class
   return rebalanceInProgress(group.groupId)
 }
 
-/** Handles LeaveGroup. @returns an error or null for each member. */
+/**
+ * Handles LeaveGroup.
+ * @returns an error or null for each member.
+ */
 export function leaveMixed(
   pending: PendingRecords,
   leaves: readonly ClassicLeave[],

@@ -12,7 +12,10 @@ export interface ClassicChange {
   readonly classic: ClassicGroup
 }
 
-/** Starts or advances a rebalance after a member has joined or changed. @param reason the reason to log. */
+/**
+ * Starts or advances a rebalance after a member has joined or changed.
+ * @param reason the reason to log.
+ */
 export function rebalance(change: ClassicChange, reason: string): void {
   if (change.classic.state === 'preparing') continueRebalance(change)
   else beginRebalance(change, reason)

@@ -51,7 +51,8 @@ export function isLevel2GroupId(groupId: string): boolean {
 }
 
 /**
- * Enforces {@link REPEATED_ID_BYTES_MAX}. @param offsetCount the group's committed offsets plus those of the request.
+ * Enforces {@link REPEATED_ID_BYTES_MAX}.
+ * @param offsetCount the group's committed offsets plus those of the request.
  */
 export function checkOffsetCount(groupId: string, offsetCount: number): StratalogError | null {
   if (groupId.length <= SHORT_ID_CHARS_MAX) return null

@@ -157,7 +157,10 @@ export class GroupShard {
     return this.#changeAll(nowMs, (pending) => removeMembersAt(pending, address))
   }
 
-  /** Removes an empty group and its offsets. @param keepsSettings whether its settings outlive it, as in Kafka. */
+  /**
+   * Removes an empty group and its offsets.
+   * @param keepsSettings whether its settings outlive it, as in Kafka.
+   */
   deleteGroup(groupId: string, nowMs: number, keepsSettings = false): Result<null> {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
@@ -261,7 +264,10 @@ export class GroupShard {
     return [...this.#table.groups.values()].flatMap((group) => positionOf(group) ?? [])
   }
 
-  /** The positions of queue groups. Leader only. @param groupId null = all groups. */
+  /**
+   * The positions of queue groups. Leader only.
+   * @param groupId null = all groups.
+   */
   queuePositions(groupId: string | null, nowMs: number): QueuePosition[] {
     const { groups, context } = this.#table
     const chosen = groupId === null ? [...groups.values()] : [groups.get(groupId) ?? []].flat()

@@ -84,7 +84,10 @@ export class GroupTable {
     return new PendingRecords(group, this.context, nowMs)
   }
 
-  /** Completes a request. @param callerId the member that receives the response, and so need not be woken. */
+  /**
+   * Completes a request.
+   * @param callerId the member that receives the response, and so need not be woken.
+   */
   finish<Response>(
     pending: PendingRecords,
     response: Response | StratalogError,
@@ -103,7 +106,10 @@ export class GroupTable {
     return { ...this.#completeChange(pending, callerId), response }
   }
 
-  /** Applies `change` to each group. @returns the resulting changes. */
+  /**
+   * Applies `change` to each group.
+   * @returns the resulting changes.
+   */
   changeEach(groups: Iterable<Group>, nowMs: number, change: (pending: PendingRecords) => void): GroupChange[] {
     const { context } = this
     const changes: GroupChange[] = []

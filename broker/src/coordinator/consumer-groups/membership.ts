@@ -157,7 +157,10 @@ function join(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResp
   return responseTo(pending, request, group.members.get(memberId)!)
 }
 
-/** Adds a member. @param former the static member that it replaces; null for none. */
+/**
+ * Adds a member.
+ * @param former the static member that it replaces; null for none.
+ */
 export function admit(pending: PendingRecords, memberId: string, value: MemberValue, former: Member | null): void {
   const { group } = pending
   const { groupId } = group

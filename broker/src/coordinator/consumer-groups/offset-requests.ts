@@ -62,7 +62,8 @@ export class OffsetRequests {
 
   /**
    * Calls `listener` when a transaction with staged offsets in the group ends. The listener is never called if there is
-   * no such transaction, or if leadership is lost. It must not use the shard. @returns a function that unsubscribes.
+   * no such transaction, or if leadership is lost. It must not use the shard.
+   * @returns a function that unsubscribes.
    */
   onStagedEnd(groupId: string, listener: () => void): () => void {
     return this.#table.groups.get(groupId)?.staged?.onChange(listener) ?? (() => undefined)
@@ -85,7 +86,10 @@ export class OffsetRequests {
     return this.#table.finish(pending, null)
   }
 
-  /** Deletes the offsets of topics that no member subscribes to. @param retainsGroup see {@link retainGroup}. */
+  /**
+   * Deletes the offsets of topics that no member subscribes to.
+   * @param retainsGroup see {@link retainGroup}.
+   */
   delete(groupId: string, partitions: Assignment, nowMs: number, retainsGroup = false): Offsets {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group

@@ -20,7 +20,10 @@ import { checkPartition, type TopicCatalog } from './topic-catalog.ts'
 
 export type CommitCheck = (commit: OffsetCommit) => StratalogError | null
 
-/** Checks the member's epoch. @param caller null for a caller outside the group, which is always accepted. */
+/**
+ * Checks the member's epoch.
+ * @param caller null for a caller outside the group, which is always accepted.
+ */
 export function checkCaller(group: Group, caller: MemberIdentity | null): Member | null | StratalogError {
   if (caller === null) return null
   const member = group.members.get(caller.memberId)
@@ -47,7 +50,10 @@ export function checkEmpty(group: Group): StratalogError | null {
   )
 }
 
-/** Returns one result per commit, in request order. @param member null = a caller outside the group. */
+/**
+ * Returns one result per commit, in request order.
+ * @param member null = a caller outside the group.
+ */
 export function commit(
   pending: PendingRecords,
   member: Member | null,
@@ -161,7 +167,10 @@ export function dropTopic(pending: PendingRecords, topicId: string): void {
   for (const record of queues.removals(topicId)) pending.put(record)
 }
 
-/** Removes the group and its positions. @param keepsSettings whether its settings outlive it, as in Kafka. */
+/**
+ * Removes the group and its positions.
+ * @param keepsSettings whether its settings outlive it, as in Kafka.
+ */
 export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void {
   const { group } = pending
   group.retainedUntilMs = null

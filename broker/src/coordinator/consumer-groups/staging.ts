@@ -171,7 +171,10 @@ function checkNewest({ staged }: Group, { producerId, producerEpoch }: Transacti
   return new StratalogError('PRODUCER_FENCED', text)
 }
 
-/** Errors: INVALID_REQUEST, OVERLOADED. @param value the transaction's staged state after the request. */
+/**
+ * Errors: INVALID_REQUEST, OVERLOADED.
+ * @param value the transaction's staged state after the request.
+ */
 export function checkStagedLimits(
   { groupId, staged }: Group,
   { producerId, producerEpoch }: TransactionId,

@@ -204,7 +204,8 @@ export class ActiveCoordinator {
   }
 
   /**
-   * Responds when all members have joined or timed out. Errors: those of {@link run}. @param onGone see HeartbeatWait.
+   * Responds when all members have joined or timed out. Errors: those of {@link run}.
+   * @param onGone see HeartbeatWait.
    */
   join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinResponse> {
     const { groupId } = request
@@ -271,7 +272,10 @@ export class ActiveCoordinator {
     return this.#options.shard.queueStarts(topicId, partitionCount)
   }
 
-  /** See GroupShard. @param nowMs the wall-clock time. */
+  /**
+   * See GroupShard.
+   * @param nowMs the wall-clock time.
+   */
   queuePositions(groupId: string | null, nowMs: number): readonly QueuePosition[] {
     return this.#options.shard.queuePositions(groupId, nowMs)
   }
@@ -408,7 +412,10 @@ export class ActiveCoordinator {
     return { outcome: result.response, committed }
   }
 
-  /** Runs a JoinGroup or SyncGroup and waits for its response. @param command builds the command for a request id. */
+  /**
+   * Runs a JoinGroup or SyncGroup and waits for its response.
+   * @param command builds the command for a request id.
+   */
   async #runClassicRequest(
     groupId: string,
     command: (requestId: number) => ShardCommand<null>,

@@ -14,7 +14,10 @@ export class AfterSave {
     this.#next = []
   }
 
-  /** Completes the oldest save in flight and runs its actions. @returns whether it had any. */
+  /**
+   * Completes the oldest save in flight and runs its actions.
+   * @returns whether it had any.
+   */
   end(): boolean {
     const steps = this.#inFlight.shift() ?? []
     for (const step of steps) step()

@@ -65,7 +65,10 @@ export class Backlog {
     if (atMs < this.#nextExpiryMs) this.#nextExpiryMs = atMs
   }
 
-  /** Skips a job just taken from {@link fresh} if it must not be delivered to this group. @returns whether it did. */
+  /**
+   * Skips a job just taken from {@link fresh} if it must not be delivered to this group.
+   * @returns whether it did.
+   */
   skip(job: NewJob): boolean {
     const { open } = this.#options
     const ledger = open.ledgerOf(job)
@@ -76,7 +79,10 @@ export class Backlog {
     return true
   }
 
-  /** Like {@link skip}, but also dead-letters an expired job. @returns whether the job must not be delivered. */
+  /**
+   * Like {@link skip}, but also dead-letters an expired job.
+   * @returns whether the job must not be delivered.
+   */
   reject(job: NewJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
     if (this.skip(job)) return true
     if (nowMs < this.#expiryMs(job)) return false
@@ -104,7 +110,10 @@ export class Backlog {
     }
   }
 
-  /** Drops unwanted and expired jobs. @returns whether open jobs were scanned, so that some may have expired. */
+  /**
+   * Drops unwanted and expired jobs.
+   * @returns whether open jobs were scanned, so that some may have expired.
+   */
   sweep(nowMs: number): boolean {
     for (let partition = 0; partition < this.fresh.partitionCount; partition++) this.#sweepFront(partition, nowMs)
     if (nowMs < this.nextScanMs) return false

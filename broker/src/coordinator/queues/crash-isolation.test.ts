@@ -9,8 +9,8 @@ const POISON = 2
 const offsetsOf = (jobs: readonly { readonly offset: number }[]): number[] => jobs.map(({ offset }) => offset)
 
 /**
- * Starts workers until all jobs are finished. A worker crashes as soon as it holds the poison job. @returns how many
- * crashed.
+ * Starts workers until all jobs are finished. A worker crashes as soon as it holds the poison job.
+ * @returns how many crashed.
  */
 function workThrough(queue: OneQueue, crash: (leave: () => void) => void): number {
   for (let crashCount = 0; crashCount < 10; crashCount++) {

@@ -340,7 +340,10 @@ export class JobDispatch {
     return this.ledgers.flatMap((ledger) => ledger.takeChanges())
   }
 
-  /** Called when all taken changes are committed to the log. @returns whether there is more work to do now. */
+  /**
+   * Called when all taken changes are committed to the log.
+   * @returns whether there is more work to do now.
+   */
   saved(): boolean {
     return this.#afterSave.end()
   }

@@ -165,7 +165,10 @@ export class JobLedger {
     entry.uncountedAttempts++
   }
 
-  /** Releases a taken job. @param crashCount see {@link Job.crashCount}. */
+  /**
+   * Releases a taken job.
+   * @param crashCount see {@link Job.crashCount}.
+   */
   release(job: Job, notBeforeMs: number, crashCount = 0): void {
     const entry = this.#entryOf(job)
     invariant(entry.isTaken, () => `the job at ${job.offset} is not taken`)
@@ -228,7 +231,10 @@ export class JobLedger {
     return count
   }
 
-  /** Finishes a new job, but not those before it. @returns false if it is not new. */
+  /**
+   * Finishes a new job, but not those before it.
+   * @returns false if it is not new.
+   */
   finishEarly(offset: number): boolean {
     if (offset < this.#nextOffset || this.isFinishedEarly(offset)) return false
     this.#addEarly(offset)

@@ -23,7 +23,10 @@ const OPTION_HEADERS: ReadonlySet<string> = new Set(
   Object.values(JOB_HEADERS).filter((key) => key !== JOB_HEADERS.putId),
 )
 
-/** Null for a job without options. @param topic the topic that holds the job; null = unknown. */
+/**
+ * Null for a job without options.
+ * @param topic the topic that holds the job; null = unknown.
+ */
 export function optionsOf({ headers }: JobContent, topic: string | null): JobOptions | null {
   let options: JobOptions | null = null
   for (const { key, value } of headers) {

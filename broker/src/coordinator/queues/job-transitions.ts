@@ -160,7 +160,10 @@ export class JobTransitions {
     return isStaged
   }
 
-  /** Delays the redelivery until the next save. @param blocksNewJobs whether new jobs wait too; false for a retry. */
+  /**
+   * Delays the redelivery until the next save.
+   * @param blocksNewJobs whether new jobs wait too; false for a retry.
+   */
   #holdUntilSaved(known: TrackedJob, blocksNewJobs: boolean): void {
     const { partition } = known
     known.isSaved = false

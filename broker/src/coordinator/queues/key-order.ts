@@ -44,7 +44,10 @@ export class KeyOrder {
     jobs.splice(position, 0, job)
   }
 
-  /** Removes a finished job. @returns the job that is now first for its key. */
+  /**
+   * Removes a finished job.
+   * @returns the job that is now first for its key.
+   */
   end(job: KeyedJob): KeyedJob | null {
     const jobs = job.key === null ? undefined : this.#jobsByKey.get(job.key)
     const position = jobs?.indexOf(job) ?? -1

@@ -52,7 +52,10 @@ export class OpenJobs {
     for (const jobs of this.known) yield* jobs.values()
   }
 
-  /** Starts tracking a new job. @param job its entry in the ledger. */
+  /**
+   * Starts tracking a new job.
+   * @param job its entry in the ledger.
+   */
   add(loaded: NewJob, job: Job): TrackedJob {
     const known = trackedJob(loaded.partition, job, loaded)
     this.known[loaded.partition]!.set(loaded.offset, known)
@@ -67,8 +70,8 @@ export class OpenJobs {
   }
 
   /**
-   * Caches the content if there is capacity. @param isNeeded the job is about to be delivered, so the limit does not
-   * apply.
+   * Caches the content if there is capacity.
+   * @param isNeeded the job is about to be delivered, so the limit does not apply.
    */
   cache(known: TrackedJob, content: JobContent, isNeeded: boolean): void {
     const bytes = sizeOf(content)

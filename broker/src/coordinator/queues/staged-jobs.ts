@@ -84,7 +84,8 @@ export class StagedJobs {
   }
 
   /**
-   * Defers an action for a job that its worker no longer holds. @returns false if the job is not staged.
+   * Defers an action for a job that its worker no longer holds.
+   * @returns false if the job is not staged.
    * @param step runs if the transaction aborts, unless an earlier action is already deferred.
    */
   postpone(taken: TrackedJob, step: () => void): boolean {

@@ -38,7 +38,10 @@ export class UnsentDeliveries {
     return false
   }
 
-  /** Cancels the deliveries of some claims. @returns their jobs. */
+  /**
+   * Cancels the deliveries of some claims.
+   * @returns their jobs.
+   */
   cancel(isCancelled: (claim: Claim) => boolean): readonly TrackedJob[] {
     const batches = [...this.#batches].filter(({ claim }) => isCancelled(claim))
     for (const batch of batches) this.#batches.delete(batch)

@@ -98,7 +98,10 @@ export class WaitingWorkers {
     if (index >= 0) this.#claims.splice(index, 1)
   }
 
-  /** Removes a worker that has left. @returns its claims. */
+  /**
+   * Removes a worker that has left.
+   * @returns its claims.
+   */
   leave(worker: Worker): readonly Claim[] {
     if (worker === this.#activeExclusive) this.#activeExclusive = null
     const claims = this.#claims.filter((claim) => claim.worker === worker)

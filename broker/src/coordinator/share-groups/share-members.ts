@@ -75,7 +75,8 @@ export class ShareMembers {
   }
 
   /**
-   * Handles a heartbeat, with which a member joins, stays or leaves. @returns the member; null if it has left.
+   * Handles a heartbeat, with which a member joins, stays or leaves.
+   * @returns the member; null if it has left.
    *
    * Errors: UNKNOWN_MEMBER_ID and FENCED_MEMBER_EPOCH, after which clients rejoin; GROUP_MAX_SIZE_REACHED,
    * INVALID_REQUEST and other limit errors.

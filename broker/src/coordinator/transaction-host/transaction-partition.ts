@@ -36,7 +36,10 @@ export class TransactionPartition extends CoordinatorPartition<ActiveTransaction
     this.end(new StratalogError('SHUTTING_DOWN'))
   }
 
-  /** Replays the log. @returns a function that stops the replay. */
+  /**
+   * Replays the log.
+   * @returns a function that stops the replay.
+   */
   #load(load: Load<ActiveTransactions>): () => void {
     const { log, config, clock, logger, topic, partition } = this.#options
     const loaded = new LoadedTransactions(config, log.logStartOffset)

@@ -68,7 +68,10 @@ export class ProducerTable {
     return this.#producers.values()
   }
 
-  /** @param value null removes the producer. @returns the record of the change. */
+  /**
+   * @param value null removes the producer.
+   * @returns the record of the change.
+   */
   set(producerId: number, value: ProducerValue | null): TransactionRecord {
     const producer = this.#producers.get(producerId)
     this.#stateBytes += bytesOf(value) - bytesOf(producer?.value ?? null)

@@ -75,7 +75,10 @@ export class Producer implements Timed {
     return this.#unconfirmed?.get(participantKey(participant))?.producerEpoch ?? null
   }
 
-  /** Records a confirmation. @returns the marker that was held back for it, if any. */
+  /**
+   * Records a confirmation.
+   * @returns the marker that was held back for it, if any.
+   */
   confirm(participant: Participant, producerEpoch: number): Marker | null {
     if (this.unconfirmedBy(participant) !== producerEpoch) return null
     const key = participantKey(participant)

@@ -158,7 +158,10 @@ export class RegisteredProducers {
     return known.producerEpoch === producerEpoch - 1 && (reported === producer || isSucceeded) ? 'behind' : 'fenced'
   }
 
-  /** Aborts the open transaction. @param isTakenOver whether all earlier epochs belong to another client. */
+  /**
+   * Aborts the open transaction.
+   * @param isTakenOver whether all earlier epochs belong to another client.
+   */
   #renew(
     producer: Producer,
     { transactionalId, principal, timeoutMs, known }: RegisterRequest,

@@ -79,7 +79,10 @@ export class BatchMerger {
     return ended
   }
 
-  /** Called at the end of a chunk. @returns its last run, if any. */
+  /**
+   * Called at the end of a chunk.
+   * @returns its last run, if any.
+   */
   finish(bytes: Buffer): MergedRun | null {
     const run = this.#run
     this.#run = null

@@ -91,7 +91,8 @@ export class CompactionOutput {
  * ```
  * Recovery distinguishes the two files by their sizes; either is valid. Missing indexes are rebuilt when needed.
  * Runs in a step of the writer loop. Reads that overlap the replacement are retried (LogCore.holds).
- * @param old a sealed segment of the log. @param output covers the same offsets, and is synced.
+ * @param old a sealed segment of the log.
+ * @param output covers the same offsets, and is synced.
  *
  * Durable when it resolves. Errors: LOG_DISK_FULL, with nothing changed; those of the file system, after which the log
  * has failed.

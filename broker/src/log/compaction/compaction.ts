@@ -133,7 +133,10 @@ export class Compaction {
     return { cleanedEnd: core.cleanedEnd, hasMore: mappedEnd < plan.end, ...this.#totals }
   }
 
-  /** Fills the map. @returns the end of the mapped part. */
+  /**
+   * Fills the map.
+   * @returns the end of the mapped part.
+   */
   async #mapDirty({ cleanedEnd, end }: CompactionPlan): Promise<Offset> {
     let mappedEnd = cleanedEnd
     for (const segment of this.#core.segments) {

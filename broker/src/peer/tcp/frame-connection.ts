@@ -133,7 +133,10 @@ export class FrameConnection {
     this.#socket.end(head, () => this.#socket.destroy())
   }
 
-  /** Closes immediately; queued data is lost. @param reason passed to {@link FrameConnectionListener.onClosed}. */
+  /**
+   * Closes immediately; queued data is lost.
+   * @param reason passed to {@link FrameConnectionListener.onClosed}.
+   */
   destroy(reason: string): void {
     this.#closeReason ??= reason
     this.#socket.destroy()

@@ -15,7 +15,10 @@ import { SendQueue } from './send-queue.ts'
 
 export interface SessionListener {
   onUp(peer: PeerIdentity): void
-  /** Called once when the session closes, even if it was never up. @param unsent messages that were not sent. */
+  /**
+   * Called once when the session closes, even if it was never up.
+   * @param unsent messages that were not sent.
+   */
   onDown(refusal: Rejection, unsent: Message<Buffer>[]): void
 }
 
@@ -77,7 +80,10 @@ export class LinkSession {
     return this.#control.protocolVersion
   }
 
-  /** Queues a message for the next flush. @returns false if the session is not up or its queue is full. */
+  /**
+   * Queues a message for the next flush.
+   * @returns false if the session is not up or its queue is full.
+   */
   send(message: Message<Buffer>): boolean {
     return this.#state === 'up' && (isBulk(message) ? this.#bulkQueue : this.#controlQueue).addMessage(message)
   }

@@ -63,7 +63,10 @@ export class PeerLink {
     this.#session?.close(reason)
   }
 
-  /** Dials immediately, because the peer has connected. @param address the address in its hello. */
+  /**
+   * Dials immediately, because the peer has connected.
+   * @param address the address in its hello.
+   */
   onPeerSeen(address: PeerAddress | null): void {
     if (address !== null && isReachable(address)) {
       this.#announcedAddress = address

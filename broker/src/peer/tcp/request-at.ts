@@ -6,7 +6,10 @@ import { timedOut, unreachable } from '../request-errors.ts'
 import { OutgoingConnection } from './outgoing-connection.ts'
 import type { PeerContext } from './peer-context.ts'
 
-/** Sends the request. Errors: see Peers.requestAt. @param onBegun receives a function that cancels the request. */
+/**
+ * Sends the request. Errors: see Peers.requestAt.
+ * @param onBegun receives a function that cancels the request.
+ */
 export function requestAt(
   context: PeerContext,
   address: PeerAddress,

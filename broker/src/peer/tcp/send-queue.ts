@@ -62,7 +62,10 @@ export class SendQueue {
     this.#connection.send(frames, onWritten)
   }
 
-  /** Empties the queue. @returns the messages that were in it. */
+  /**
+   * Empties the queue.
+   * @returns the messages that were in it.
+   */
   takeUnsent(): Message<Buffer>[] {
     const unsent = this.#messages
     this.#messages = []

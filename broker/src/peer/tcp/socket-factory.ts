@@ -4,9 +4,15 @@ import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress } from '../peer-network.ts'
 
 export interface AcceptedSockets {
-  /** Frames may be read and written from now on. @param certificate null without TLS. */
+  /**
+   * Frames may be read and written from now on.
+   * @param certificate null without TLS.
+   */
   onReady(socket: Socket, certificate: PeerCertificate | null): void
-  /** The socket was rejected and is being closed. @param reason a phrase for the log, without a final period. */
+  /**
+   * The socket was rejected and is being closed.
+   * @param reason a phrase for the log, without a final period.
+   */
   onRefused(socket: Socket, reason: string): void
 }
 

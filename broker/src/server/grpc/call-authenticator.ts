@@ -61,7 +61,10 @@ export class CallAuthenticator {
     return session instanceof Promise ? session : null
   }
 
-  /** Starts a stream once it is authenticated, and fails it on revocation. @param work never throws. */
+  /**
+   * Starts a stream once it is authenticated, and fails it on revocation.
+   * @param work never throws.
+   */
   begin(path: string, stream: IdentifiedStream, call: IncomingCall, work: () => void): void {
     if (isPublicMethod(path)) {
       void this.#authenticateIfPresent(stream.context, call.metadata)

@@ -87,8 +87,8 @@ export class FetchOutbox {
   }
 
   /**
-   * Buffers a response and takes ownership of its batches' memory. @returns whether it filled a message, which was then
-   * sent.
+   * Buffers a response and takes ownership of its batches' memory.
+   * @returns whether it filled a message, which was then sent.
    */
   put(data: FetchData, bytes: number, held: HeldMemory | null = null): boolean {
     if (this.#isClosed) {

@@ -322,7 +322,10 @@ export class FetchStreamHandler {
     if (hasReachedEnd) this.#remove(handle)
   }
 
-  /** Ends the handle if the client should continue at a follower in its rack. @returns whether it has. */
+  /**
+   * Ends the handle if the client should continue at a follower in its rack.
+   * @returns whether it has.
+   */
   #redirect(handle: Handle): boolean {
     handle.lastSelectedMs = this.#options.nowMs()
     const readReplica = handle.reader.selectReplica()

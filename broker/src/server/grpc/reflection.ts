@@ -35,7 +35,10 @@ interface Method {
   readonly handle: (call: Call) => void
 }
 
-/** Adds the reflection services (v1 and v1alpha). @param onFailure called if a required package is missing. */
+/**
+ * Adds the reflection services (v1 and v1alpha).
+ * @param onFailure called if a required package is missing.
+ */
 export function addReflection(server: GrpcServer, onFailure: (error: unknown) => void): void {
   let loading: Promise<ReadonlyMap<string, Method>> | null = null
   let methods: ReadonlyMap<string, Method> | null = null

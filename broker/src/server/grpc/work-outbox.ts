@@ -51,7 +51,10 @@ export class WorkOutbox {
     this.#add(0)
   }
 
-  /** Removes the unsent jobs. @returns them, so that the caller can release them. */
+  /**
+   * Removes the unsent jobs.
+   * @returns them, so that the caller can release them.
+   */
   withdrawJobs(): readonly JobResult['delivery'][] {
     const jobs = [...this.#jobs, ...this.#taken.flatMap(({ jobs }) => jobs ?? [])]
     this.#jobs = []

@@ -64,7 +64,10 @@ export class HttpServer {
     this.#server.emit('connection', socket)
   }
 
-  /** Rejects new requests. @returns whether those in flight completed in time. */
+  /**
+   * Rejects new requests.
+   * @returns whether those in flight completed in time.
+   */
   async drain(graceMs: number): Promise<boolean> {
     this.#pipeline.drain()
     this.#server.closeIdleConnections()

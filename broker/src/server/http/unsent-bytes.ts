@@ -19,7 +19,10 @@ export class UnsentBytes {
     this.#ended = ended
   }
 
-  /** Charges `bytes` until the response ends. @returns a function that releases them earlier. */
+  /**
+   * Charges `bytes` until the response ends.
+   * @returns a function that releases them earlier.
+   */
   hold(bytes: number): () => void {
     if (bytes < CHARGED_BYTES_MIN || this.#ended.aborted) return () => {}
     const reservation = this.#account.chargeSending(bytes)

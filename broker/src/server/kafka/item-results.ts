@@ -6,7 +6,10 @@ import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 
 const CONCURRENCY_MAX = 32
 
-/** Returns the results in item order. @param onError builds the result of a failed item. */
+/**
+ * Returns the results in item order.
+ * @param onError builds the result of a failed item.
+ */
 export async function mapItemResults<Item, Result, Failure>(
   items: readonly Item[],
   handle: (item: Item) => Result | Promise<Result>,

@@ -121,7 +121,10 @@ export class KafkaAuthenticator {
     return this.#endReason
   }
 
-  /** Call before starting each request. @returns the reason to close the connection instead, or null. */
+  /**
+   * Call before starting each request.
+   * @returns the reason to close the connection instead, or null.
+   */
   refusalOf(apiKey: number, clientId: string): string | null {
     const rejectionReason = this.authorization.revocation?.message ?? this.#state.refusalOf(apiKey)
     const { logins, connection } = this.#options

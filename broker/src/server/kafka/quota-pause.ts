@@ -41,7 +41,8 @@ export class QuotaPause {
 
   /**
    * Call for every response.
-   * @param waitMs the throttle time caused by the request. @returns the throttle time to report to the client.
+   * @param waitMs the throttle time caused by the request.
+   * @returns the throttle time to report to the client.
    */
   begin(waitMs: number): number {
     if (waitMs === 0 && this.#dueMs === 0) return 0

@@ -17,9 +17,15 @@ export interface ResponseSink {
    * Whether requests can start before earlier ones complete. False while a pending authentication could affect them.
    */
   readonly isSettled: boolean
-  /** Called before a request starts. @returns the reason to close the connection instead, or null. */
+  /**
+   * Called before a request starts.
+   * @returns the reason to close the connection instead, or null.
+   */
   refusalOf(request: KafkaRequest, apiKey: number): string | null
-  /** Called for each response. @returns the throttle time to report, in ms. */
+  /**
+   * Called for each response.
+   * @returns the throttle time to report, in ms.
+   */
   throttle(request: KafkaRequest): number
   /** Called when a response is ready. The sink must call {@link RequestQueue.advance}. */
   resume(): void

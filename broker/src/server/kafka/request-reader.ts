@@ -18,8 +18,8 @@ export interface RequestSizeLimits {
 }
 
 /**
- * Receives a request without its size prefix. @returns false to stop: the rest is dropped and nothing more may be
- * pushed.
+ * Receives a request without its size prefix.
+ * @returns false to stop: the rest is dropped and nothing more may be pushed.
  */
 export type RequestSink = (request: Buffer) => boolean
 
@@ -77,7 +77,8 @@ export class RequestReader {
   }
 
   /**
-   * Consumes the next bytes; the chunk can be reused afterwards. @returns the reason to close the connection, or null.
+   * Consumes the next bytes; the chunk can be reused afterwards.
+   * @returns the reason to close the connection, or null.
    */
   push(chunk: Buffer): string | null {
     let position = 0

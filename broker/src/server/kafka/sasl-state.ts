@@ -61,7 +61,10 @@ export class SaslState {
     return this.#phase === 'serving'
   }
 
-  /** Call before starting each request. @returns the reason to close the connection instead, or null. */
+  /**
+   * Call before starting each request.
+   * @returns the reason to close the connection instead, or null.
+   */
   refusalOf(apiKey: number): string | null {
     if (this.#phase === 'serving') {
       return this.#session?.isOver && apiKey !== SaslHandshake.key ? 'the session has ended' : null
@@ -103,8 +106,8 @@ export class SaslState {
   }
 
   /**
-   * Records a successful authentication. @returns an error message for the client if it is rejected nonetheless, or
-   * null.
+   * Records a successful authentication.
+   * @returns an error message for the client if it is rejected nonetheless, or null.
    */
   authenticated(session: SaslSession): string | null {
     const before = this.#lastLogin?.principal

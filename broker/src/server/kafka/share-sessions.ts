@@ -166,7 +166,10 @@ export class ShareSessions {
     this.#onEnd = listener
   }
 
-  /** Opens a session, replacing the member's previous one. @returns a Kafka error code if there are too many. */
+  /**
+   * Opens a session, replacing the member's previous one.
+   * @returns a Kafka error code if there are too many.
+   */
   open(groupId: string, memberId: string): ShareSession | number {
     const key = JSON.stringify([groupId, memberId])
     const former = this.#sessions.get(key)
@@ -178,7 +181,10 @@ export class ShareSessions {
     return session
   }
 
-  /** Finds the session that a request continues or closes. @returns a Kafka error code if there is none. */
+  /**
+   * Finds the session that a request continues or closes.
+   * @returns a Kafka error code if there is none.
+   */
   find(groupId: string, memberId: string, epoch: number): ShareSession | number {
     const key = JSON.stringify([groupId, memberId])
     const session = this.#sessions.get(key)

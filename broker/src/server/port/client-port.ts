@@ -174,7 +174,10 @@ export class ClientPort {
     return this.#connections.get(connectionKey(ends)) ?? new PortConnection(null, defaultListener(null), this.#limits)
   }
 
-  /** Creates an in-process connection without a socket. @param address the address advertised to its client. */
+  /**
+   * Creates an in-process connection without a socket.
+   * @param address the address advertised to its client.
+   */
   localConnection(address: HostPort): ClientConnection {
     const connection = new PortConnection(null, defaultListener(address), this.#limits)
     connection.certificatePrincipal = IN_PROCESS_PRINCIPAL

@@ -40,7 +40,10 @@ export class ConnectionCounts {
     else this.#byAddress.delete(address)
   }
 
-  /** Counts and logs a rejection. @param limit the limit that was exceeded. */
+  /**
+   * Counts and logs a rejection.
+   * @param limit the limit that was exceeded.
+   */
   refuse(limit: object): false {
     this.refusedCount++
     // Log only at powers of two, so that a flood of connections does not flood the log.

@@ -84,7 +84,10 @@ export class PortConnection implements ClientConnection {
     return this.#preAuth
   }
 
-  /** Requires the connection to authenticate in time. @param close closes the connection. */
+  /**
+   * Requires the connection to authenticate in time.
+   * @param close closes the connection.
+   */
   awaitAuthentication(preAuthConnections: PreAuthConnections, close: (reason: string) => void): void {
     const newcomer = preAuthConnections.add(close)
     this.#preAuth = newcomer

@@ -21,7 +21,10 @@ export interface ClientTls {
   readonly files: CertificateFiles
   /** The revoked certificates. Default: none. */
   readonly revoked?: Pick<RevokedCertificates, 'has'>
-  /** @param certificate DER. @returns null if the subject maps to no user. */
+  /**
+   * @param certificate DER.
+   * @returns null if the subject maps to no user.
+   */
   readonly principalOf: (certificate: Buffer) => Principal | null
 }
 
@@ -38,7 +41,10 @@ export interface SecureClient {
 
 export interface HandshakeListener {
   onSecure(client: SecureClient): void
-  /** Called when a client is rejected, just before its connection is closed. @param peer the client's address. */
+  /**
+   * Called when a client is rejected, just before its connection is closed.
+   * @param peer the client's address.
+   */
   onRefused(peer: string, reason: string): void
 }
 

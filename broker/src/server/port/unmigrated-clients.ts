@@ -11,7 +11,10 @@ interface SecurityModes {
 
 const ADDRESSES_MAX = 5
 
-/** Returns notices without a final period. @param connections those whose protocol is identified. */
+/**
+ * Returns notices without a final period.
+ * @param connections those whose protocol is identified.
+ */
 export function unmigratedClientNotices(
   { tls, auth }: SecurityModes,
   connections: readonly ClientConnection[],

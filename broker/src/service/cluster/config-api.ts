@@ -302,7 +302,10 @@ export class ConfigApi {
 
 type CurrentValue = Pick<DescribedSetting, 'type' | 'value'>
 
-/** Errors: INVALID_REQUEST, INVALID_CONFIG. @param currentValueOf returns undefined for an unknown key. */
+/**
+ * Errors: INVALID_REQUEST, INVALID_CONFIG.
+ * @param currentValueOf returns undefined for an unknown key.
+ */
 function settingsChange(
   changes: readonly ConfigChange[],
   currentValueOf: (key: string) => CurrentValue | undefined,

@@ -64,7 +64,10 @@ export class ReplicaApi {
     this.#options = options
   }
 
-  /** Partitions that are being moved, by topic and partition. @param among null = all. */
+  /**
+   * Partitions that are being moved, by topic and partition.
+   * @param among null = all.
+   */
   moves(context: RequestContext, among: readonly PartitionName[] | null): readonly MovingPartition[] {
     this.#options.access.assertOnCluster(context, 'describe')
     const { topicsByName } = this.#options.controller().image

@@ -252,7 +252,10 @@ class FetchWait {
     this.#hasChange = false
   }
 
-  /** Waits for the memory that a read was denied. @returns whether the memory was granted in time. */
+  /**
+   * Waits for the memory that a read was denied.
+   * @returns whether the memory was granted in time.
+   */
   async forMemory(reservation: Reservation): Promise<boolean> {
     if (this.#isOver) return false
     this.#memoryWait ??= new AbortController()

@@ -190,7 +190,10 @@ export class GroupApi {
     return await Promise.all(pendingResults.map((pending) => resultOrError(() => pending)))
   }
 
-  /** See {@link StableOffsets}. @param partitions empty = all that the group has committed. */
+  /**
+   * See {@link StableOffsets}.
+   * @param partitions empty = all that the group has committed.
+   */
   async fetchOffsets(
     context: RequestContext,
     groupId: string,

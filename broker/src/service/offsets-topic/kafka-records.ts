@@ -37,7 +37,10 @@ export function kafkaRecordOf(
   return value.classic === undefined ? null : { key: groupKey(groupId), value: groupValue(value.classic, timestampMs) }
 }
 
-/** Formats a client's host in Java's notation, as Kafka does. @param address host and port. */
+/**
+ * Formats a client's host in Java's notation, as Kafka does.
+ * @param address host and port.
+ */
 export function hostOf(address: string): string {
   return `/${address.replace(/:\d+$/, '')}`
 }

@@ -17,7 +17,10 @@ export interface PrioritizedJob extends JobRecord, Pick<DelayedJob, 'priority'> 
 
 const BYTES_MAX = 1024 * 1024
 
-/** Selects the first job and the following ones for the same partition. @param due in due order; not empty. */
+/**
+ * Selects the first job and the following ones for the same partition.
+ * @param due in due order; not empty.
+ */
 export function nextBatch(due: readonly DueJob[], layout: QueueLayout): JobBatch {
   const partition = partitionOf(due[0]!.value, layout)
   let bytes = 0

@@ -71,7 +71,10 @@ export class DelayedJobTable {
     return this.active.store.delayedJob({ groupId: this.queue, jobId })
   }
 
-  /** The first jobs that are due, in order. One call at a time. @param unsaved removals that are still to be saved. */
+  /**
+   * The first jobs that are due, in order. One call at a time.
+   * @param unsaved removals that are still to be saved.
+   */
   async due(countMax: number, unsaved: readonly RemovedJob[]): Promise<readonly DueJob[]> {
     const over = new Set(unsaved.map(nameOf))
     const nowMs = this.#clock.nowMs()

@@ -141,7 +141,10 @@ export class JobListing {
     return null
   }
 
-  /** Reads only the ranges that have open or new jobs. @param firstCount the number of records in the first read. */
+  /**
+   * Reads only the ranges that have open or new jobs.
+   * @param firstCount the number of records in the first read.
+   */
   async *#scan(
     partition: number,
     startOffset: number,

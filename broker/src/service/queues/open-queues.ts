@@ -9,7 +9,10 @@ export class OpenQueues {
   /** By coordinator term, then by topic id and group. */
   readonly #queues = new Map<ActiveCoordinator, Map<string, Queue>>()
 
-  /** Applies the group's controls to a queue that was just opened, now and whenever they change. @returns the queue. */
+  /**
+   * Applies the group's controls to a queue that was just opened, now and whenever they change.
+   * @returns the queue.
+   */
   add(active: ActiveCoordinator, groupId: string, topicId: string, queue: Queue): Queue {
     let queues = this.#queues.get(active)
     if (queues === undefined) {

@@ -354,7 +354,10 @@ export class Queue {
     return (await this.removeJobs(found === null ? [] : [found.job])) > 0
   }
 
-  /** As {@link removeJob}, for jobs that the caller has read. @returns how many were removed. */
+  /**
+   * As {@link removeJob}, for jobs that the caller has read.
+   * @returns how many were removed.
+   */
   async removeJobs(jobs: readonly JobPosition[]): Promise<number> {
     const { length } = jobs.filter((job) => this.#dispatch.removeJob(job))
     if (length > 0) this.#view.invalidate()

@@ -68,7 +68,10 @@ export class ScheduleOwners {
     return owner.address === '' || access.refusal(caller, 'write', 'topic', queue) === null
   }
 
-  /** Counts one run. @returns the time until its owner is within the quota again, ms. */
+  /**
+   * Counts one run.
+   * @returns the time until its owner is within the quota again, ms.
+   */
   charge(job: DelayedJob): number {
     const { written } = this.#options.quotas
     return job.owner === undefined || !written.isUsed ? 0 : written.spend(callerOf(job.owner), recordBytes(job))

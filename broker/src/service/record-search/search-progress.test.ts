@@ -50,7 +50,10 @@ interface Course {
   readonly atOnce: number
 }
 
-/** Searches to the end. @returns the matches of each request. */
+/**
+ * Searches to the end.
+ * @returns the matches of each request.
+ */
 function search(logs: readonly Log[], { records, bytes, looks, atOnce }: Course): Match[][] {
   let positions = new Map<number, SearchPosition>(logs.map((_, partition) => [partition, 'end']))
   let reachedMs: number | null = null

@@ -16,7 +16,10 @@ export class MinuteRing {
   readonly #values: Float32Array
   #end = 0
 
-  /** @param width the number of values per row. @param length the number of minutes. */
+  /**
+   * @param width the number of values per row.
+   * @param length the number of minutes.
+   */
   constructor(width: number, length: number) {
     this.width = width
     this.length = length

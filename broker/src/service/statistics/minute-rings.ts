@@ -39,7 +39,10 @@ export class MinuteRings {
     return minute >= this.#idleFrom && minute < this.#end ? idle : idle.map(() => null)
   }
 
-  /** Records the minute after the last recorded one. @param rows one row for each name that was active in it. */
+  /**
+   * Records the minute after the last recorded one.
+   * @param rows one row for each name that was active in it.
+   */
   put(minute: number, rows: ReadonlyMap<string, MinuteRow>): void {
     const { idle, length } = this.#options
     // Minutes that were not recorded are unknown.

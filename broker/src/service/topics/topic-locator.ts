@@ -182,7 +182,10 @@ export class TopicLocator {
     }
   }
 
-  /** @param references the topics that the caller may describe. @returns the creation errors, by topic name. */
+  /**
+   * @param references the topics that the caller may describe.
+   * @returns the creation errors, by topic name.
+   */
   async #createMissing(
     context: RequestContext,
     references: readonly TopicReference[],

@@ -20,7 +20,10 @@ export class TopicLookup {
     return orThrow(findTopic(this.#image(), name))
   }
 
-  /** Errors: UNKNOWN_TOPIC_ID. @param topicId 32 hexadecimal digits. */
+  /**
+   * Errors: UNKNOWN_TOPIC_ID.
+   * @param topicId 32 hexadecimal digits.
+   */
   async topicOfId(topicId: string): Promise<TopicImage> {
     if (!this.#image().topicsById.has(topicId)) await this.catchUp()
     return orThrow(this.#image().topicsById.get(topicId) ?? unknownTopicId(topicId))

@@ -127,7 +127,10 @@ async function forEachSeed(seeds: readonly number[], run: (seed: number) => Prom
   return sum
 }
 
-/** No acknowledged batch may be lost, repeated or reordered, and all logs must be the same bytes. @returns batches acknowledged. */
+/**
+ * No acknowledged batch may be lost, repeated or reordered, and all logs must be the same bytes.
+ * @returns batches acknowledged.
+ */
 export async function runFaults(seeds: readonly number[]): Promise<number> {
   return await forEachSeed(seeds, async (seed) => {
     const run = await startRun(seed, BROKERS)

@@ -9,7 +9,10 @@ const MEBIBYTE = 1024 * 1024
 const VALUE_BYTES = 128 * 1024
 const CONFIGS = { 'segment.bytes': String(2 * MEBIBYTE) }
 
-/** Plays it through. @param diskBytes size of the disk, some tens of MiB. */
+/**
+ * Plays it through.
+ * @param diskBytes size of the disk, some tens of MiB.
+ */
 export async function playFullDisk(broker: TestBroker, diskBytes: number): Promise<void> {
   const story = new Story(broker, diskBytes)
   await story.create('kept')
@@ -59,7 +62,10 @@ class Story {
     this.written.set(name, 0)
   }
 
-  /** Writes a record. @returns the reason why not, or null. */
+  /**
+   * Writes a record.
+   * @returns the reason why not, or null.
+   */
   async write(topic: string): Promise<string | null> {
     const records = [{ value: Buffer.alloc(VALUE_BYTES, this.written.get(topic)) }]
     const { acks } = await this.client.call(ProduceService.produceRecords, { topic, records, timeoutMs: 5000 })
@@ -68,7 +74,10 @@ class Story {
     return reason
   }
 
-  /** Writes until the disk takes no more. @returns the number of records. */
+  /**
+   * Writes until the disk takes no more.
+   * @returns the number of records.
+   */
   async fill(topic: string): Promise<number> {
     let reason: string | null = null
     while (reason === null) {

@@ -12,7 +12,10 @@ const canShare =
   process.platform === 'linux' && reportsAllSyncErrors(release()) && FILE_SYSTEMS.has(statfsSync(tmpdir()).type)
 const skip = !canShare && 'syncfs is used only on ext4 and XFS, from Linux 5.17'
 
-/** Writes to all partitions concurrently, and requires that each acknowledges. @returns the number of `syncfs` calls. */
+/**
+ * Writes to all partitions concurrently, and requires that each acknowledges.
+ * @returns the number of `syncfs` calls.
+ */
 async function produce(t: TestContext, settings: Record<string, boolean>): Promise<number> {
   let callCount = 0
   const syncFileSystem = async (): Promise<boolean> => {

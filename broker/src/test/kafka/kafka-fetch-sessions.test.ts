@@ -29,7 +29,10 @@ class Session {
     this.#topic = { topic, topicId }
   }
 
-  /** @param offsets by partition. @returns the error of the request, or the partitions of its response. */
+  /**
+   * @param offsets by partition.
+   * @returns the error of the request, or the partitions of its response.
+   */
   async fetch(offsets: Record<number, number> = {}, { version = 17, forget = [], ...request }: Options = {}) {
     const name = version >= 13 ? { topicId: this.#topic.topicId } : { topic: this.#topic.topic }
     const partitions = Object.entries(offsets).map(([partition, fetchOffset]) => {

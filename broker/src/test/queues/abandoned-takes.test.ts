@@ -38,7 +38,10 @@ async function assertFirstAttempt(queue: string, brokerId = 1): Promise<void> {
   await http('DELETE', `${queue}/jobs/${job.job}`, undefined, brokerId)
 }
 
-/** Starts a take that never reads its response. @returns the function that abandons it. */
+/**
+ * Starts a take that never reads its response.
+ * @returns the function that abandons it.
+ */
 type StartTake = (bootstrap: string, queue: string) => Promise<() => void>
 
 const overHttp: StartTake = async (bootstrap, queue) => {

@@ -57,7 +57,10 @@ async function admin(method: string, path: string, body?: unknown, brokerId = 1)
   return response
 }
 
-/** Adds or deletes ACLs of alice, and waits until all brokers apply them. @param permissions such as `read topic orders`. */
+/**
+ * Adds or deletes ACLs of alice, and waits until all brokers apply them.
+ * @param permissions such as `read topic orders`.
+ */
 async function setAcls(method: 'POST' | 'DELETE', ...permissions: string[]): Promise<void> {
   const acls = permissions.map((permission) => {
     const [operation = '', resourceType = '', resourceName = ''] = permission.split(' ')
@@ -98,7 +101,10 @@ async function failThroughEachBroker(queue: string): Promise<void> {
   }
 }
 
-/** Waits until alice's group has finished all jobs. @returns the number of dead letters; null if their topic does not exist. */
+/**
+ * Waits until alice's group has finished all jobs.
+ * @returns the number of dead letters; null if their topic does not exist.
+ */
 async function deadCountWhenFinished(queue: string): Promise<unknown> {
   await waitFor(async () => {
     const { json } = await admin('GET', `/queues/${queue}?group=mine`)

@@ -112,7 +112,10 @@ function batch(): Buffer {
   return builder.buildSync({})
 }
 
-/** Reads an event stream until it has delivered the payload. @param onOpen runs once the stream is open. */
+/**
+ * Reads an event stream until it has delivered the payload.
+ * @param onOpen runs once the stream is open.
+ */
 async function readEvents(bootstrap: string, path: string, onOpen?: () => Promise<unknown>): Promise<void> {
   const response = await fetch(`http://${bootstrap}/v1${path}`)
   assert.equal(response.status, 200)

@@ -34,7 +34,8 @@ function assertAtLimit(bytes: number, elapsedMs: number): void {
 
 /**
  * Asks again and again, and measures from the first wait on: what was not used before is free.
- * @param ask @returns the bytes that it moved, and for how long the client should wait.
+ * @param ask
+ * @returns the bytes that it moved, and for how long the client should wait.
  * @param askOther what another client does meanwhile.
  */
 async function assertRate(

@@ -18,7 +18,10 @@ export class KeyedTasks<T> {
   #size = 0
   readonly #changed = new ChangeSignal()
 
-  /** @param concurrency tasks that run at a time. @param work must not reject. */
+  /**
+   * @param concurrency tasks that run at a time.
+   * @param work must not reject.
+   */
   constructor(concurrency: number, work: (task: T) => Promise<void>) {
     this.#concurrency = concurrency
     this.#work = work

@@ -71,7 +71,10 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     return this.#waitingCount
   }
 
-  /** Queues the task if its record is suspected. @returns false if the record can be handled as usual. */
+  /**
+   * Queues the task if its record is suspected.
+   * @returns false if the record can be handled as usual.
+   */
   take(task: Task): boolean {
     const { partition, record } = task
     if (partition.interrupted === null) return false

@@ -251,7 +251,10 @@ export class RecordRunner<K, V> {
     }
   }
 
-  /** Applies the error policy. Never rejects. @returns true, after the backoff, if the record is to be retried. */
+  /**
+   * Applies the error policy. Never rejects.
+   * @returns true, after the backoff, if the record is to be retried.
+   */
   async #afterFailure(task: Task<K, V>, error: unknown, attempt: number): Promise<boolean> {
     const { record, partition, entry } = task
     const { onError } = this.#run

@@ -33,7 +33,10 @@ export class RateLimiter {
     this.#nowNs = nowNs
   }
 
-  /** Counts bytes that were read. @returns how long to wait before reading more, in ms. */
+  /**
+   * Counts bytes that were read.
+   * @returns how long to wait before reading more, in ms.
+   */
   take(bytes: number): number {
     const costNs = BigInt(Math.ceil((bytes * 1e9) / this.#bytesPerSecond))
     for (;;) {

@@ -19,7 +19,10 @@ export class AbortedTransactionFilter {
   readonly #endOffset: number
   #aborted: Promise<AbortedBatches> | null = null
 
-  /** Covers one range: only aborts that affect its batches are read. @param endOffset exclusive. */
+  /**
+   * Covers one range: only aborts that affect its batches are read.
+   * @param endOffset exclusive.
+   */
   constructor(state: PartitionState, fromOffset: number, endOffset: number) {
     this.#state = state
     this.#fromOffset = fromOffset

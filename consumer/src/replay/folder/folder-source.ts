@@ -25,7 +25,10 @@ export interface FolderSourceOptions {
 
 const OPTIONS: OptionNames<FolderSourceOptions> = { unsafeToLogEnd: true }
 
-/** Creates a source that reads a data directory, starting on first use. @param directory the parent of `topics/`. */
+/**
+ * Creates a source that reads a data directory, starting on first use.
+ * @param directory the parent of `topics/`.
+ */
 export function folderSource(directory: string, options: FolderSourceOptions = {}): ReplaySource {
   checkOptions('folderSource', options, OPTIONS)
   const { unsafeToLogEnd = false } = options

@@ -20,7 +20,10 @@ export function jsonStringBytesMax(length: number): number {
   return length * 6 + 2
 }
 
-/** Writes at `position`. @returns the position after the string, or -1 when `bytes` are not UTF-8. */
+/**
+ * Writes at `position`.
+ * @returns the position after the string, or -1 when `bytes` are not UTF-8.
+ */
 export function writeJsonString(chunk: Buffer, position: number, bytes: Buffer): number {
   const { length } = bytes
   let at = position

@@ -63,7 +63,10 @@ export class RowShaper {
     return [...this.#absent]
   }
 
-  /** Fills `row`. @returns null, or a description of the part of the record that fits no column. */
+  /**
+   * Fills `row`.
+   * @returns null, or a description of the part of the record that fits no column.
+   */
   shape(record: LogRecord): string | null {
     return this.#schema.mode === 'json' ? this.#shapeJson(record) : this.#shapeBytes(record)
   }
@@ -105,7 +108,10 @@ export class RowShaper {
     return isWithRest || rest.size === 0 ? null : this.#rejectReasonOf(rest, object)
   }
 
-  /** Fills the row of a value without fields. @param reason why it has none. */
+  /**
+   * Fills the row of a value without fields.
+   * @param reason why it has none.
+   */
   #shapeNonObject({ value, offset }: LogRecord, reason: string): string | null {
     const { row } = this
     const isWithRest = this.#schema.rest === true

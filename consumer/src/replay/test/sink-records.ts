@@ -30,7 +30,10 @@ export class Collected implements ByteTarget {
   }
 }
 
-/** Encodes records. @returns the bytes, and the reason for each record that did not fit, by offset. */
+/**
+ * Encodes records.
+ * @returns the bytes, and the reason for each record that did not fit, by offset.
+ */
 export function encodeAll(
   make: (target: ByteTarget) => RecordEncoder,
   records: Iterable<LogRecord>,

@@ -10,7 +10,10 @@ export interface BlockedWork {
   readonly gate: Int32Array
 }
 
-/** Does one job. @returns its attempt. */
+/**
+ * Does one job.
+ * @returns its attempt.
+ */
 export async function workBlocked({ bootstrap, queue: name, lockMs, gate }: BlockedWork): Promise<number> {
   await using queue = createQueue<string>({ bootstrap, logger: SILENT_LOGGER }, name, { lockMs })
   const stop = new AbortController()

@@ -55,7 +55,10 @@ export function intercept(
   }
 }
 
-/** The broker executes the next call of the method, but its response is lost. @param meanwhile runs before the client notices. */
+/**
+ * The broker executes the next call of the method, but its response is lost.
+ * @param meanwhile runs before the client notices.
+ */
 export function loseNextResponse(
   client: Client,
   method: { readonly path: string },

@@ -17,7 +17,10 @@ export function encodeManifest(manifest: BackupManifest): string {
   return `${content}${CHECKSUM_LINE}${sha256Of(content)}${LAST_LINES}`
 }
 
-/** Errors: BACKUP_DAMAGED; UNSUPPORTED_BACKUP for a later version. @param path for errors. */
+/**
+ * Errors: BACKUP_DAMAGED; UNSUPPORTED_BACKUP for a later version.
+ * @param path for errors.
+ */
 export function decodeManifest(text: string, path: string): BackupManifest {
   const refuse = (reason: string): never => {
     throw corruptBackupError(`${path} is corrupt: ${reason}`)

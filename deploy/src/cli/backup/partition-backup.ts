@@ -71,7 +71,10 @@ function dropLostFiles({ backupDirectory, onLostFile }: CopyContext, partition: 
   if (compacted !== null) partition.compacted = { ...compacted, files: compacted.files.filter(isIntact) }
 }
 
-/** Replaces the partition's compacted copy. @returns its number of records. */
+/**
+ * Replaces the partition's compacted copy.
+ * @returns its number of records.
+ */
 async function copyAgain(context: CopyContext, topic: BackupTopic, partition: BackupPartition): Promise<number> {
   const { endOffset } = partition
   const copy = { ...newPartition(partition.partition), logStartOffset: Math.min(partition.logStartOffset, endOffset) }

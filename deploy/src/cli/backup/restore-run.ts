@@ -73,7 +73,10 @@ export function isOriginal({ targets }: RestoreRun, { name, saved }: PlannedTopi
   return targets.get(name)?.topicId.toString('hex') === saved.topicId
 }
 
-/** Runs a step whose failure does not end the restore. @param what such as `the state of group billing`. */
+/**
+ * Runs a step whose failure does not end the restore.
+ * @param what such as `the state of group billing`.
+ */
 export async function restoreItem(run: RestoreRun, what: string, step: () => Promise<unknown>): Promise<void> {
   try {
     await step()

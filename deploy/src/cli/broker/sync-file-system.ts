@@ -8,7 +8,10 @@ const loadSync = cFunction(
   (sync) => sync.call(-1) === -1 && sync.errno() === constants.errno.EBADF,
 )
 
-/** Flushes the whole file system that contains an open file. @returns false if `syncfs` is unavailable. */
+/**
+ * Flushes the whole file system that contains an open file.
+ * @returns false if `syncfs` is unavailable.
+ */
 export async function syncFileSystem(descriptor: number): Promise<boolean> {
   const sync = await loadSync()
   if (sync === null) return false

@@ -87,7 +87,10 @@ function fromOptions(options: AccessOptions): Variables {
   }
 }
 
-/** Reads a profile; paths in it are relative to its file. @param given a path, or else a profile name. */
+/**
+ * Reads a profile; paths in it are relative to its file.
+ * @param given a path, or else a profile name.
+ */
 function readProfile(given: string, profiles: ProfileStore): Variables {
   const path = !existsSync(given) && profiles.has(given) ? profiles.pathOf(given) : given
   let text: string

@@ -116,7 +116,10 @@ export class DevCluster implements AsyncDisposable {
     return broker
   }
 
-  /** Restarts an exited broker and resolves when it is ready. @param changes see {@link BrokerProcess.restart}. */
+  /**
+   * Restarts an exited broker and resolves when it is ready.
+   * @param changes see {@link BrokerProcess.restart}.
+   */
   async restart(brokerId: number, changes: Readonly<Record<string, string>> = {}): Promise<void> {
     const broker = this.broker(brokerId)
     this.#brokers[this.#brokers.indexOf(broker)] = await broker.restart(changes)

@@ -34,7 +34,10 @@ export class GroupEnd {
   #timer: NodeJS.Timeout | null = null
   #isChecking = false
 
-  /** @param onReached called once. @param log prints the reason for waiting. */
+  /**
+   * @param onReached called once.
+   * @param log prints the reason for waiting.
+   */
   constructor(admin: AdminClient, onReached: () => void, log: (line: string) => void) {
     this.#admin = admin
     this.#onReached = onReached

@@ -154,7 +154,10 @@ async function copyRecords(subscription: GroupSubscription, context: MemberConte
   }
 }
 
-/** Writes at most `--count` records in all. @returns the offset after the last one. */
+/**
+ * Writes at most `--count` records in all.
+ * @returns the offset after the last one.
+ */
 async function copyBatch(
   batch: ConsumerBatch,
   out: ChunkWriter,

@@ -19,7 +19,10 @@ const THREAD_POOL_MIN = 24
 const DAY_MS = 86_400_000
 const EXPIRY_DAYS = 30
 
-/** @param seen null if the responding broker does not report host details. @param nowMs ms since 1970. */
+/**
+ * @param seen null if the responding broker does not report host details.
+ * @param nowMs ms since 1970.
+ */
 export function checkHosts(seen: HostsReport | null, cluster: ClusterDescription, nowMs: number): Finding[] {
   if (seen === null) {
     const text = `clocks, limits and certificates: broker ${cluster.brokerId}, which handled the request, runs ${cluster.version}`

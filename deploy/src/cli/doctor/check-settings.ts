@@ -48,7 +48,10 @@ export async function checkSettings(admin: AdminClient, brokers: readonly Broker
   }
 }
 
-/** Returns one warning for each kind of setting. @param defaults the brokers' topic defaults, by topic config key. */
+/**
+ * Returns one warning for each kind of setting.
+ * @param defaults the brokers' topic defaults, by topic config key.
+ */
 export function unmetSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
   return UNMET_SETTINGS.flatMap(({ key, isUnmet, what, consequence }) => {
     const affected = topics.filter((topic) => isUnmet(topic.configs[key] ?? defaults.get(key) ?? '', topic))

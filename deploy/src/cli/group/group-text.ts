@@ -62,7 +62,10 @@ export function partitionColumns(
   ]
 }
 
-/** @param nowMs wall time. @param extra additional header lines. */
+/**
+ * @param nowMs wall time.
+ * @param extra additional header lines.
+ */
 export function renderGroup(
   group: GroupDescription,
   nowMs: number,

@@ -88,7 +88,10 @@ export class InputLines implements LineLocation {
     }
   }
 
-  /** Chooses the encoding. @returns the first bytes without the byte order mark. */
+  /**
+   * Chooses the encoding.
+   * @returns the first bytes without the byte order mark.
+   */
   #begin(): Buffer {
     const { encoding: choice, isText, source, lineBytesMax } = this.#options
     const encoding = encodingOf(this.#head, choice, isText, source)

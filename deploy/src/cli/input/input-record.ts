@@ -215,7 +215,10 @@ function checkJson(text: string, location: LineLocation): void {
   }
 }
 
-/** `INPUT_INVALID` for a line. @param complaint follows the line number. */
+/**
+ * `INPUT_INVALID` for a line.
+ * @param complaint follows the line number.
+ */
 export function invalidLine(location: LineLocation, complaint: string, hint = 'fix the line'): CommandError {
   return new CommandError('INPUT_INVALID', `${lineText(location)} ${complaint}`, hint)
 }

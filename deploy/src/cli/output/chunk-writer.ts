@@ -22,7 +22,10 @@ export class ChunkWriter {
     this.#stream = stream
   }
 
-  /** Copies `bytes`. @returns whether the stream is full: then await `drain()`. */
+  /**
+   * Copies `bytes`.
+   * @returns whether the stream is full: then await `drain()`.
+   */
   appendBytes(bytes: Uint8Array): boolean {
     if (bytes.length > CHUNK_BYTES - this.#used) {
       this.flush()
@@ -43,7 +46,10 @@ export class ChunkWriter {
     return this.#full
   }
 
-  /** Appends the text as UTF-8. @returns as `appendBytes`. */
+  /**
+   * Appends the text as UTF-8.
+   * @returns as `appendBytes`.
+   */
   appendText(text: string): boolean {
     if (text.length * 3 > CHUNK_BYTES - this.#used) return this.appendBytes(Buffer.from(text))
     this.#used += this.#chunk.write(text, this.#used)

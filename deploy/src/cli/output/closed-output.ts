@@ -7,7 +7,10 @@
 let end: () => void = () => process.exit()
 let isServer = false
 
-/** Called by the CLI's entry point. @param fail reports the write error and exits. */
+/**
+ * Called by the CLI's entry point.
+ * @param fail reports the write error and exits.
+ */
 export function exitOnOutputError(fail: (error: NodeJS.ErrnoException) => void): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (isServer) return
@@ -23,7 +26,10 @@ export function ignoreOutputErrors(): void {
   isServer = true
 }
 
-/** Calls `listener` instead of ending the process when the output is closed. @returns a function that undoes this. */
+/**
+ * Calls `listener` instead of ending the process when the output is closed.
+ * @returns a function that undoes this.
+ */
 export function onOutputClosed(listener: () => void): () => void {
   const before = end
   end = listener

@@ -5,7 +5,10 @@ import type { OutputFormat } from './failure.ts'
 import { writeOutput } from './standard-streams.ts'
 import { type Column, renderTable } from './table.ts'
 
-/** Prints a table, or only its header if there are no rows. @param data converts a row for JSON output. */
+/**
+ * Prints a table, or only its header if there are no rows.
+ * @param data converts a row for JSON output.
+ */
 export function printListing<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],

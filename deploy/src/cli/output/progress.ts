@@ -22,7 +22,10 @@ export class ProgressLine {
     this.#format = format
   }
 
-  /** May be called at any rate. @param data the progress for JSON output. */
+  /**
+   * May be called at any rate.
+   * @param data the progress for JSON output.
+   */
   show(line: string, data: unknown = null): void {
     if (this.#stream.isTTY && this.#format === 'table') {
       this.#isDrawn = true

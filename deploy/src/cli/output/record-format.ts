@@ -20,7 +20,10 @@ export interface PrintableRecord {
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
 }
 
-/** Writes one record. @returns whether to await `out.drain()`. */
+/**
+ * Writes one record.
+ * @returns whether to await `out.drain()`.
+ */
 export type RecordFormat = (record: PrintableRecord, out: ChunkWriter) => boolean
 
 const NEWLINE = 0x0a

@@ -3,7 +3,10 @@ import type { AdminClient, PartitionDescription } from '@stratalog/client'
 import type { Obstacle, PendingChange } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'
 
-/** Waits until the replicas are on the brokers `to`. @returns their ids, the preferred leader first. */
+/**
+ * Waits until the replicas are on the brokers `to`.
+ * @returns their ids, the preferred leader first.
+ */
 export function pendingMove(
   admin: AdminClient,
   { topic, partition, to }: { readonly topic: string; readonly partition: number; readonly to: readonly number[] },

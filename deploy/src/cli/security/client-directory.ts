@@ -49,7 +49,10 @@ export async function renewClient(
   await directory.write(name, { 'client.key': key, 'client.pem': certificate })
 }
 
-/** Updates the bootstrap addresses in a client's profiles, unless they were edited. @returns the paths that changed. */
+/**
+ * Updates the bootstrap addresses in a client's profiles, unless they were edited.
+ * @returns the paths that changed.
+ */
 export async function updateBootstrap(
   directory: SecurityDirectory,
   name: string,

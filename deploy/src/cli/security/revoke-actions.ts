@@ -152,7 +152,10 @@ function parseId(id: string): Revocation {
   throw usageError(`invalid revocation id ${JSON.stringify(id)}`, 'see `stratalog security revocations`')
 }
 
-/** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID`. @param hint for a file that cannot be read. */
+/**
+ * Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID`.
+ * @param hint for a file that cannot be read.
+ */
 async function readCertificate(path: string, hint?: string): Promise<X509Certificate> {
   const bytes = await readFile(path).catch((cause: unknown) => {
     const error = fileError(path, cause)

@@ -96,7 +96,10 @@ async function checkBroker(
   }
 }
 
-/** Makes a call that needs no permissions. @returns the error, or null. */
+/**
+ * Makes a call that needs no permissions.
+ * @returns the error, or null.
+ */
 async function tryToCall(
   address: BrokerAddress,
   security: Omit<ClusterAccess, 'bootstrap'>,

@@ -50,7 +50,10 @@ export interface Snapshot {
   readonly groups: readonly GroupActivity[]
 }
 
-/** @param before null for the first sample. @param rowsMax maximum number of topics, and of groups. */
+/**
+ * @param before null for the first sample.
+ * @param rowsMax maximum number of topics, and of groups.
+ */
 export function snapshotOf(sample: ClusterSample, before: ClusterSample | null, rowsMax: number): Snapshot {
   const { cluster, partitions } = sample
   const rateOf = rates(sample, before)

@@ -37,7 +37,10 @@ async function putJobs(history: History, queue: string): Promise<void> {
   await history.site.client.call(QueuesService.delayJobs, { queue, jobs })
 }
 
-/** @param outcomeOf null leaves the job in flight. @returns the jobs that it has settled. */
+/**
+ * @param outcomeOf null leaves the job in flight.
+ * @returns the jobs that it has settled.
+ */
 async function work(
   history: History,
   queue: string,

@@ -9,7 +9,10 @@ import { TestCluster } from './test-cluster.ts'
 
 const TOPIC = 'orders'
 
-/** A broker that joins by the addresses of the others. @param peerListen its address for them; default a free one. */
+/**
+ * A broker that joins by the addresses of the others.
+ * @param peerListen its address for them; default a free one.
+ */
 function joiner(cluster: TestCluster, brokerId: number, peerListen?: string): Promise<BrokerProcess> {
   return BrokerProcess.start({
     brokerId,

@@ -34,7 +34,10 @@ class Member {
     this.#groupId = groupId
   }
 
-  /** Looks for the coordinator, wherever it is now. @returns its broker id. */
+  /**
+   * Looks for the coordinator, wherever it is now.
+   * @returns its broker id.
+   */
   async connect(): Promise<number> {
     for (const { address } of this.#cluster.brokers.brokers) {
       try {

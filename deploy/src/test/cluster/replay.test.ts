@@ -30,7 +30,10 @@ async function produce(client: Client): Promise<void> {
   await Promise.all(sends)
 }
 
-/** Reads a split; `onHalf` runs once in the middle of it. @returns `partition@offset value` of each record. */
+/**
+ * Reads a split; `onHalf` runs once in the middle of it.
+ * @returns `partition@offset value` of each record.
+ */
 async function readOne(source: ReplaySource, split: ReplaySplit, onHalf?: () => Promise<void>): Promise<string[]> {
   const seen: string[] = []
   const half = (split.startOffset + split.endOffset) / 2

@@ -24,7 +24,10 @@ export class Cli {
     return JSON.parse(await this.run([...args, '--output', 'json'])) as Result
   }
 
-  /** The committed records of a topic, one line each. @param format as for `consume --format`, without the newline. */
+  /**
+   * The committed records of a topic, one line each.
+   * @param format as for `consume --format`, without the newline.
+   */
   async consume(topic: string, format: string): Promise<string[]> {
     return linesOf(await this.run(['consume', topic, '--format', `${format}\\n`, '--quiet']))
   }

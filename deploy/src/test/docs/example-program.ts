@@ -8,7 +8,10 @@ import { ROOT, typePaths } from './examples.ts'
 
 const DEADLINE_MS = 60_000
 
-/** @param files names in the directory. @returns the compiler's errors; empty if there are none. */
+/**
+ * @param files names in the directory.
+ * @returns the compiler's errors; empty if there are none.
+ */
 export function typeErrorsIn(folder: string, files: readonly string[]): Promise<string> {
   const compilerOptions = {
     paths: typePaths(),

@@ -41,7 +41,10 @@ export async function acknowledgeHeld(history: History, held: HeldJob): Promise<
   else await held.job.retry({ error, ...(error.decision !== 'retry' && { delayMs: error.decision.retryAfterMs }) })
 }
 
-/** Runs a worker until the group has no job that it may receive. @param mayFail false = every job succeeds. */
+/**
+ * Runs a worker until the group has no job that it may receive.
+ * @param mayFail false = every job succeeds.
+ */
 export async function work(history: History, group: string = history.pick(GROUPS), mayFail = true): Promise<void> {
   const { model } = history
   await endTrials(history, group)

@@ -2,7 +2,10 @@
 import { StratalogError } from '@stratalog/proto'
 import type { ConfigValues } from './admin-types.ts'
 
-/** Errors: INVALID_CONFIG for a value that has no exact string form. @param option the option's name, for errors. */
+/**
+ * Errors: INVALID_CONFIG for a value that has no exact string form.
+ * @param option the option's name, for errors.
+ */
 export function configTexts(option: string, values: ConfigValues): Record<string, string> {
   if (typeof values !== 'object' || Symbol.iterator in (values ?? {})) {
     throw new StratalogError('INVALID_CONFIG', `${option} must be a plain object of values by key`)

@@ -105,8 +105,8 @@ export class SecurityAdmin {
   }
 
   /**
-   * Deletes the ACLs that match any of the filters. @returns the deleted ACLs, or with `validateOnly` those that would
-   * be deleted.
+   * Deletes the ACLs that match any of the filters.
+   * @returns the deleted ACLs, or with `validateOnly` those that would be deleted.
    */
   async deleteAcls(
     filters: readonly AclFilter[],

@@ -202,7 +202,10 @@ export class GroupCaller {
     )
   }
 
-  /** Drops the cached coordinator, and caches the one that the error names. @returns that coordinator, or `null`. */
+  /**
+   * Drops the cached coordinator, and caches the one that the error names.
+   * @returns that coordinator, or `null`.
+   */
   #invalidateCoordinator(groupId: string, { leader }: StratalogError): BrokerAddress | null {
     const partition = this.#coordinators.get(groupId)?.partition ?? null
     this.#coordinators.delete(groupId)

@@ -34,7 +34,10 @@ export class ConnectionWatch {
     this.#detector = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallConnectionMs: smallConnectionMs })
   }
 
-  /** Watches a socket until it closes. @param isSmall whether it carries small messages only. */
+  /**
+   * Watches a socket until it closes.
+   * @param isSmall whether it carries small messages only.
+   */
   add(address: BrokerAddress, socket: Socket, isSmall: boolean): void {
     // `bytesRead` is accurate although HTTP/2 reads from the socket's handle directly, because the handle does the
     // counting.

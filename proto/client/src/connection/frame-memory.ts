@@ -12,7 +12,10 @@ import { freeMemory } from '@stratalog/proto'
 /** Smaller frames may share memory with other buffers, and freeing them would gain little. */
 const FREED_BYTES_MIN = 64 * 1024
 
-/** Wraps a serialised message. @param onFramed gets the frame as soon as the message is copied into it. */
+/**
+ * Wraps a serialised message.
+ * @param onFramed gets the frame as soon as the message is copied into it.
+ */
 export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) => void): Buffer {
   const { length } = serialised
   const copy = (target: Uint8Array, start = 0): number => {

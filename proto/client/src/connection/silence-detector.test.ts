@@ -9,7 +9,10 @@ function line(broker: string, isSmall: boolean) {
   return made
 }
 
-/** Lets time pass; what is hearing receives a byte each tick. @returns when and what was found. */
+/**
+ * Lets time pass; what is hearing receives a byte each tick.
+ * @returns when and what was found.
+ */
 function pass<Line extends ReturnType<typeof line>>(
   watch: SilenceDetector<Line>,
   fromMs: number,

@@ -29,7 +29,10 @@ export class Reauthentication {
     this.#channel = channel
   }
 
-  /** Counts a call as open. @returns the function to call, once, when it has ended. */
+  /**
+   * Counts a call as open.
+   * @returns the function to call, once, when it has ended.
+   */
   track(metadata: Metadata): () => void {
     this.#openCount++
     this.#scheduleAt(this.#login.renewalTimeOf(metadata))

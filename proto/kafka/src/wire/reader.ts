@@ -143,7 +143,10 @@ export class KafkaReader {
     return this.int8() < 0 ? null : read(this, version)
   }
 
-  /** Begins a tagged field. {@link tagged} or {@link skipTag} must follow. @returns its tag. */
+  /**
+   * Begins a tagged field. {@link tagged} or {@link skipTag} must follow.
+   * @returns its tag.
+   */
   beginTag(): number {
     const tag = this.uvarint()
     const length = this.uvarint()

@@ -34,7 +34,10 @@ export const FULL_DISK_FAULTS = {
   },
 } as const satisfies Record<string, FaultKind>
 
-/** Keeps a broker's disk full. @returns a function that frees the space again */
+/**
+ * Keeps a broker's disk full.
+ * @returns a function that frees the space again
+ */
 async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promise<() => Promise<void>> {
   if (!hasSmallDisks) {
     await broker.setDisk({ isFull: true })

@@ -21,7 +21,10 @@ export class CommitPause {
     this.#requestedMs = performance.now()
   }
 
-  /** Called before a transaction is committed. @returns a function to call when the commit has finished */
+  /**
+   * Called before a transaction is committed.
+   * @returns a function to call when the commit has finished
+   */
   begin(): () => void {
     const beganMs = performance.now()
     if (beganMs - this.#requestedMs < REQUEST_EXPIRY_MS) {

@@ -86,7 +86,10 @@ async function next(batches: AsyncGenerator<Batch, string>): Promise<Batch | str
   return value ?? 'no more batches'
 }
 
-/** Batches of all segments in order of offset. @returns why there are no more */
+/**
+ * Batches of all segments in order of offset.
+ * @returns why there are no more
+ */
 async function* batchesOf(directory: string): AsyncGenerator<Batch, string> {
   const names = await readdir(directory).catch(() => null)
   if (names === null) return 'the directory is missing'

@@ -12,7 +12,10 @@ export class Random {
   #c: number
   #counter = 1
 
-  /** @param seed an integer 0..2^53-1; @param label distinguishes the streams of one seed. */
+  /**
+   * @param seed an integer 0..2^53-1;
+   * @param label distinguishes the streams of one seed.
+   */
   constructor(seed: number, label = 0) {
     const mix = splitmix32((seed ^ Math.floor(seed / 0x1_0000_0000) ^ Math.imul(label, 0x9e3779b9)) | 0)
     this.#a = mix()

@@ -63,7 +63,10 @@ export class ClassicFixture {
     return this.#exchange((requestId) => this.shard.classic.join(request, requestId, this.nowMs))
   }
 
-  /** Sends a SyncGroup. @param assignments by member id; only the leader sends them. */
+  /**
+   * Sends a SyncGroup.
+   * @param assignments by member id; only the leader sends them.
+   */
   sync(
     memberId: string,
     generation: number,
@@ -93,7 +96,8 @@ export class ClassicFixture {
 
   /**
    * Commits one offset and returns the error, or null.
-   * @param memberId null = a caller outside the group. @param transaction null = commit immediately.
+   * @param memberId null = a caller outside the group.
+   * @param transaction null = commit immediately.
    */
   commit(
     memberId: string | null,
@@ -144,7 +148,10 @@ export class ClassicFixture {
     for (const change of this.shard.becomeLeader(TOPICS, this.nowMs)) this.#take(change)
   }
 
-  /** Creates a stable group of `count` members. @returns their ids, leader first, and the generation. */
+  /**
+   * Creates a stable group of `count` members.
+   * @returns their ids, leader first, and the generation.
+   */
   stable(count: number, more: (i: number) => Partial<ClassicJoin> = () => ({})): { ids: string[]; generation: number } {
     const first = Array.from({ length: count }, (_, i) => this.join('', more(i)))
     // Members that completed a join on their own rejoin with the others.
@@ -206,7 +213,10 @@ export function protocols(...names: readonly string[]): ClassicJoin['protocols']
   return names.map((name) => ({ name, metadata: Buffer.from(`${name} metadata`) }))
 }
 
-/** The join fields of a consumer. @param owned the partitions that it keeps meanwhile, as cooperative members do. */
+/**
+ * The join fields of a consumer.
+ * @param owned the partitions that it keeps meanwhile, as cooperative members do.
+ */
 export function consumer(owned: Assignment = EMPTY_ASSIGNMENT, ...names: readonly string[]): Partial<ClassicJoin> {
   const metadata = writeSubscription({ version: 1, topics: ['orders'], owned, generation: -1, rack: '' }, TOPICS)
   return { protocols: (names.length === 0 ? ['range'] : names).map((name) => ({ name, metadata })) }

@@ -16,7 +16,10 @@ export interface AssignorMember {
   readonly previous: Assignment
 }
 
-/** The order of the members must not change between calls. @returns one assignment per member, in that order. */
+/**
+ * The order of the members must not change between calls.
+ * @returns one assignment per member, in that order.
+ */
 export type Assignor = (members: readonly AssignorMember[]) => readonly Assignment[]
 
 /** A topic and its subscribers' indexes in the member list, ascending. Topics with equal subscribers share an array. */

@@ -13,8 +13,10 @@ export function balanceEqual(plan: PartitionPlan): void {
 }
 
 /**
- * Takes surplus partitions from their owners. Each member may keep `basePartitionCount` partitions, and `extraCount` members may
- * keep one more. @returns how many of those extra partitions are still to be assigned.
+ * Takes surplus partitions from their owners. Each member may keep `basePartitionCount` partitions, and `extraCount`
+ * members may
+ * keep one more.
+ * @returns how many of those extra partitions are still to be assigned.
  */
 function dropSurplus(plan: PartitionPlan, basePartitionCount: number, extraCount: number): number {
   let extrasLeft = extraCount

@@ -98,7 +98,10 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     })
   }
 
-  /** Runs to the end, and throws at the first violation. @returns the number of events. */
+  /**
+   * Runs to the end, and throws at the first violation.
+   * @returns the number of events.
+   */
   run(): number {
     for (let i = 0; i < 3; i++) this.#createTopic()
     for (let i = 0; i < 5; i++) this.#addMember()

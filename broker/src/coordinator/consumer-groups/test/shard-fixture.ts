@@ -38,7 +38,10 @@ export function topicId(n: number): string {
   return n.toString(16).padStart(32, '0')
 }
 
-/** A topic. @param racks of each partition's replicas. */
+/**
+ * A topic.
+ * @param racks of each partition's replicas.
+ */
 export function topic(
   name: string,
   id: number,

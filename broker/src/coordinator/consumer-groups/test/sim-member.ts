@@ -111,8 +111,8 @@ export class SimMember {
   }
 
   /**
-   * Shuts down cleanly: releases its partitions, commits and leaves. @param epoch -1, or -2 for a static member that
-   * will return.
+   * Shuts down cleanly: releases its partitions, commits and leaves.
+   * @param epoch -1, or -2 for a static member that will return.
    */
   leave(epoch: number): void {
     this.#commit()

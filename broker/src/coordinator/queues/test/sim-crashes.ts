@@ -47,7 +47,10 @@ export class SimCrashes {
     invariant(!isForLoss || !this.#innocent.has(job), () => `job ${nameOf(job)} is dead-lettered with its neighbours`)
   }
 
-  /** After every event. @returns whether there are suspects, for which workers may be held back. */
+  /**
+   * After every event.
+   * @returns whether there are suspects, for which workers may be held back.
+   */
   check({ ledgers }: Coordinator): boolean {
     const suspects = ledgers
       .flatMap((ledger) => [...ledger.openJobs()])

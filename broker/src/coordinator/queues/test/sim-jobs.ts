@@ -174,7 +174,8 @@ export class SimJobs {
   }
 
   /**
-   * Checks that expired jobs are removed without a worker. @param isRead whether the coordinator has the job's record.
+   * Checks that expired jobs are removed without a worker.
+   * @param isRead whether the coordinator has the job's record.
    */
   checkExpiry({ ledgers }: Coordinator, nowMs: number, isRead: (job: SimJob) => boolean): void {
     for (const job of this.#open) {
@@ -186,7 +187,10 @@ export class SimJobs {
     }
   }
 
-  /** After every event. @param isStaged whether a transaction may keep the job from others. */
+  /**
+   * After every event.
+   * @param isStaged whether a transaction may keep the job from others.
+   */
   check({ dispatch, ledgers }: Coordinator, nowMs: number, isStaged: (job: SimJob) => boolean): void {
     dispatch.checkInvariants()
     const nextMs = dispatch.nextDeadlineMs ?? Number.POSITIVE_INFINITY

@@ -60,7 +60,10 @@ export class SimTransactions {
     return transaction
   }
 
-  /** Records that the queue accepted the job. @returns a callback to call when that is saved. */
+  /**
+   * Records that the queue accepted the job.
+   * @returns a callback to call when that is saved.
+   */
   staged({ jobs }: SimTransaction, job: SimJob): () => void {
     jobs.set(job, jobs.get(job) ?? false)
     return () => jobs.set(job, true)

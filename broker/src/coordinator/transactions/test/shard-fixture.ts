@@ -46,7 +46,10 @@ export class TestCoordinator {
     this.shard.addFreshIds(Array.from({ length: count }, () => ++this.#lastProducerId))
   }
 
-  /** Fails over to another broker. @param lostCount the number of records lost from the end of the log. */
+  /**
+   * Fails over to another broker.
+   * @param lostCount the number of records lost from the end of the log.
+   */
   failOver(lostCount = 0): void {
     this.log.length -= lostCount
     this.shard = new TransactionShard(this.config)

@@ -91,7 +91,10 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#byKey = new Map(this.participants.map((each) => [each.key, each]))
   }
 
-  /** Runs to the end, and throws at the first violation. @returns the number of transactions. */
+  /**
+   * Runs to the end, and throws at the first violation.
+   * @returns the number of transactions.
+   */
   run(): number {
     for (const place of CLIENTS.keys()) this.#startClient(place)
     this.#every(250, () => {

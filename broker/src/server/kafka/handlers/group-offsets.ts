@@ -149,7 +149,10 @@ async function fetchGroup(
   }
 }
 
-/** Groups the results by topic. @param requested the requested topics; null for all. */
+/**
+ * Groups the results by topic.
+ * @param requested the requested topics; null for all.
+ */
 function topicsOf(
   results: readonly OffsetResult[],
   requested: readonly RequestedTopic[] | null,

@@ -215,7 +215,10 @@ interface PageTopic {
   readonly partitions: readonly LocatedPartition[]
 }
 
-/** Returns up to `limit` partitions, starting at the cursor. @param names the topics' names, in the same order. */
+/**
+ * Returns up to `limit` partitions, starting at the cursor.
+ * @param names the topics' names, in the same order.
+ */
 function pageOf(
   topics: readonly (LocatedTopic | StratalogError)[],
   names: readonly string[],
