@@ -152,8 +152,7 @@ test('links between documents lead somewhere', () => {
 })
 
 test('docs and comments use standard terms', () => {
-  // The figures on that page are generated from stored runs, which keep the titles that they had.
-  const documents = readTree(['.md', '.proto', '.yaml']).filter(({ path }) => path !== 'bench/README.md')
+  const documents = readTree(['.md', '.proto', '.yaml'])
   none(nonstandardTerms([...sources, ...documents]))
   const text = "/** Is opened\n * anew. */\nconst text = 'under way'\n// Whoever calls it\n"
   assert.deepEqual(
