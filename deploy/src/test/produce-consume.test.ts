@@ -148,7 +148,7 @@ test('several files are one input, and a failure reports where to resume', async
   const args = ['produce', 'files', '--format', 'jsonl', '--partition', '1']
   const failed = await command([...args, '--file', files[0], '--file', files[1]])
   assert.equal(failed.status, 1)
-  assert.match(failed.stderr, /^acknowledged 4 records.*; skipped 1 empty lines$/m)
+  assert.match(failed.stderr, /^acknowledged 4 records.*; skipped 1 empty line$/m)
   assert.match(
     failed.stderr,
     /INPUT_INVALID: line 3 of .*b\.jsonl has the unknown field "vlaue"; did you mean "value"\?; everything up to line 2 of .*b\.jsonl is/,
@@ -180,7 +180,7 @@ test('an invalid record is reported with its line, and earlier records are sent'
   await createTopic('refused')
   const bad = await command(['produce', 'refused', '--format', 'jsonl'], { input: '{"value":"ok"}\n{"value":\n' })
   assert.equal(bad.status, 1)
-  assert.match(bad.stderr, /acknowledged 1 records/)
+  assert.match(bad.stderr, /acknowledged 1 record,/)
   assert.match(bad.stderr, /INPUT_INVALID: line 2 is not JSON/)
   assert.equal(await output(['consume', 'refused', '--quiet']), 'ok\n')
 

@@ -126,7 +126,7 @@ function AddAcl() {
 }
 
 export function openRemoveAcl(acl: Acl): void {
-  const { principal, permission, operation, resourceType, resourceName, pattern } = acl
+  const { principal, permission, operation, resourceType, resourceName, pattern, host } = acl
   const user = principal.replace(/^User:/, '')
   const preview = async (): Promise<Preview> => {
     await callApi('deleteAcls', { dryRun: true }, { acls: [acl] })
@@ -144,7 +144,19 @@ export function openRemoveAcl(acl: Acl): void {
     <Action
       state=""
       preview={preview}
-      words={['acl', 'remove', '--user', user, '--operation', operation, ...target]}
+      words={[
+        'acl',
+        'remove',
+        '--user',
+        user,
+        '--permission',
+        permission,
+        '--operation',
+        operation,
+        '--host',
+        host,
+        ...target,
+      ]}
       button="Remove"
       act={() => callApi('deleteAcls', {}, { acls: [acl] })}
     />

@@ -1,6 +1,6 @@
 /** `stratalog acl`: manages ACLs. */
 import type { AclOperation } from '@stratalog/client'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { actionsOf, choiceListArgument, listArgument, withClusterOptions } from './shared-options.ts'
 
 const OPERATIONS: readonly AclOperation[] = [
@@ -42,6 +42,8 @@ function withFilterOptions(command: Command): Command {
   return withResourceOptions(withClusterOptions(command))
     .option('--user <name>', 'filter by user (repeatable)', listArgument)
     .option(...OPERATION_OPTION, choiceListArgument(OPERATIONS))
+    .addOption(new Option('--permission <type>', 'filter by permission').choices(['allow', 'deny']))
+    .option('--host <address>', "filter by the ACL's address or range; '*' for ACLs without one")
 }
 
 function withResourceOptions(command: Command): Command {

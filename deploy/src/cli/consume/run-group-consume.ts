@@ -7,7 +7,7 @@
 
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { type ConsumerBatch, createConsumer, type GroupSubscription } from '@stratalog/consumer'
-import { formatCount, type TopicPartition } from '@stratalog/proto'
+import { counted, type TopicPartition } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
@@ -75,7 +75,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
     }
     if (!shutdown.signal.aborted) throw withAdvice(error, request.group)
     throw interruptedError(
-      `stopped after ${formatCount(progress.recordCount)} records; ${committedText(request.group, progress)}`,
+      `stopped after ${counted(progress.recordCount, 'record')}; ${committedText(request.group, progress)}`,
       'run the same command to resume',
     )
   } finally {
@@ -245,5 +245,5 @@ function summary(
     (each) => `${memberName(each)} reads the remaining records of ${formatTopicPartitions(each.partitions)}\n`,
   )
   const size = `${formatBytes(bytes)} in ${formatDuration(durationMs)}`
-  return `read ${formatCount(recordCount)} records, ${size} (${rate})\n${others.join('')}`
+  return `read ${counted(recordCount, 'record')}, ${size} (${rate})\n${others.join('')}`
 }

@@ -5,7 +5,7 @@
  */
 
 import type { Client } from '@stratalog/client'
-import { formatCount } from '@stratalog/proto'
+import { counted } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
 import { readShape } from '../input/input-options.ts'
@@ -87,6 +87,6 @@ function summary(topic: string, sender: InputSender, durationMs: number, options
   const how = options.acks === 'none' ? 'sent' : 'acknowledged'
   const rate = formatRate(recordCount, inputBytes, durationMs)
   const size = `${formatBytes(inputBytes)} of input in ${formatDuration(durationMs)}`
-  const empty = emptyLineCount === 0 ? '' : `; skipped ${formatCount(emptyLineCount)} empty lines`
-  return `${how} ${formatCount(recordCount)} records, ${size} (${rate})${empty}\n`
+  const empty = emptyLineCount === 0 ? '' : `; skipped ${counted(emptyLineCount, 'empty line')}`
+  return `${how} ${counted(recordCount, 'record')}, ${size} (${rate})${empty}\n`
 }

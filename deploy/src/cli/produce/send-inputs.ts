@@ -126,7 +126,7 @@ export class InputSender {
       if (!this.#enqueue(record, lines)) await this.#enqueueLater(record, lines)
       this.#ledger.add(inputIndex, lines.lineNumber)
     }
-    if (this.#ledger.size > LEDGER_SIZE_MAX) this.#ledger.forget(this.#producer.stats().enqueuedAcknowledgedEnd)
+    if (this.#ledger.size > LEDGER_SIZE_MAX) this.#ledger.releaseBefore(this.#producer.stats().enqueuedAcknowledgedEnd)
   }
 
   async #enqueueLater(record: ProducerRecord, lines: InputLines): Promise<void> {

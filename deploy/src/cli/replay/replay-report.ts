@@ -27,7 +27,7 @@ export function barLine(progress: ReplayProgress): string {
   const left = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
   const rate = `${formatCount(recordsPerSecond)} records/s, ${formatBytes(bytesPerSecond)}/s`
   const percent = String(Math.floor(share * 100)).padStart(3)
-  return `[${bar}] ${percent} %  ${formatCount(recordCount)} records, ${doneSplitCount}/${splitCount} splits, ${rate}${left}`
+  return `[${bar}] ${percent} %  ${counted(recordCount, 'record')}, ${doneSplitCount}/${splitCount} splits, ${rate}${left}`
 }
 
 export function renderPlan(manifest: ReplayManifest): string {
@@ -50,7 +50,7 @@ export function renderPlan(manifest: ReplayManifest): string {
   ]
   const offsetCount = manifest.splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
   const bytes = manifest.splits.reduce((sum, split) => sum + split.bytes, 0)
-  const sum = `${formatCount(offsetCount)} offsets, about ${formatBytes(bytes)}, in ${counted(manifest.splits.length, 'split')}`
+  const sum = `${counted(offsetCount, 'offset')}, about ${formatBytes(bytes)}, in ${counted(manifest.splits.length, 'split')}`
   return `${renderTable(columns, rows)}plan ${manifest.id}: ${sum}; from ${manifest.from} to ${manifest.to}\n`
 }
 
@@ -115,7 +115,7 @@ function sentences(summary: ReplaySummary): string[] {
     summary.resumedSplitCount === 0 ? '' : `, ${summary.resumedSplitCount} of ${summary.splitCount} splits earlier`
   const rate = summary.resumedSplitCount === 0 ? ` (${formatRate(recordCount, readBytes, durationMs)})` : ''
   const lines = [
-    `replayed ${formatCount(recordCount)} records, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
+    `replayed ${counted(recordCount, 'record')}, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
   ]
   if (files.length > 0) lines.push(`wrote ${counted(files.length, 'file')}, ${formatBytes(fileBytes)}`)
   lines.push(...renamedColumns(summary), ...misfitLines(summary))

@@ -20,7 +20,7 @@ import {
   readCheckpoint,
   replay,
 } from '@stratalog/consumer'
-import { formatCount } from '@stratalog/proto'
+import { counted } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
@@ -209,8 +209,8 @@ function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRe
   const location =
     first === undefined ? '' : `, from offset ${first.startOffset} of ${first.topic}-${first.partition} on`
   const parts = [
-    ...(missingCount === 0 ? [] : [`${formatCount(missingCount)} records were skipped${location}`]),
-    ...(rejectedCount === 0 ? [] : [`${formatCount(rejectedCount)} records do not fit the columns`]),
+    ...(missingCount === 0 ? [] : [`${counted(missingCount, 'record')} skipped${location}`]),
+    ...(rejectedCount === 0 ? [] : [`${counted(rejectedCount, 'record')} did not fit the columns`]),
   ]
   const where = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
   return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, where, EXIT_STATUS.unhealthy)
@@ -224,7 +224,7 @@ function interrupted(progress: ReplayProgress | null, request: ReplayRequest): C
       : 'run the same command with --resume'
   const { recordCount = 0, doneSplitCount = 0, splitCount = 0 } = progress ?? {}
   const done = splitCount === 0 ? '' : `: ${doneSplitCount} of ${splitCount} splits are done`
-  const message = `stopped after reading ${formatCount(recordCount)} records${done}`
+  const message = `stopped after reading ${counted(recordCount, 'record')}${done}`
   return interruptedError(message, hint)
 }
 

@@ -55,6 +55,7 @@ test('filters name only what the options name', () => {
   assert.deepEqual(aclFilters({ user: ['a'], operation: ['read'] }, 'match'), [
     { principal: 'User:a', operation: 'read' },
   ])
+  assert.deepEqual(aclFilters({ permission: 'deny', host: '*' }, 'literal'), [{ permission: 'deny', host: '*' }])
   const topic = { resourceType: 'topic', name: 't' }
   assert.deepEqual(aclFilters({ topic: ['t'] }, 'match'), [{ ...topic, pattern: 'match' }])
   assert.deepEqual(aclFilters({ topic: ['t'] }, 'literal'), [{ ...topic, pattern: 'literal' }])

@@ -22,6 +22,8 @@ export interface NewAclOptions extends ResourceOptions {
 export interface FilterOptions extends ResourceOptions {
   readonly user?: readonly string[]
   readonly operation?: readonly AclOperation[]
+  readonly permission?: 'allow' | 'deny'
+  readonly host?: string
 }
 
 interface Resource {
@@ -92,7 +94,7 @@ function checkShortcuts({ producer, consumer, deny, operation }: NewAclOptions, 
  */
 export function aclFilters(options: FilterOptions, pattern: 'match' | 'literal'): AclFilter[] {
   const resources: readonly Partial<Resource>[] = resourcesOf(options)
-  const { user, operation, prefix } = options
+  const { user, operation, prefix, permission, host } = options
   return orAny(resources).flatMap((resource) => {
     const names = resource.name === undefined ? {} : { pattern: prefix ? ('prefixed' as const) : pattern }
     return orAny((user ?? []).map((name) => ({ principal: principalOf(name) }))).flatMap((who) =>
@@ -101,6 +103,8 @@ export function aclFilters(options: FilterOptions, pattern: 'match' | 'literal')
         ...names,
         ...who,
         ...what,
+        ...(permission === undefined ? {} : { permission }),
+        ...(host === undefined ? {} : { host }),
       })),
     )
   })
