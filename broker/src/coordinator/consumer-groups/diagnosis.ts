@@ -19,15 +19,21 @@ const MISSED_HEARTBEATS = 3
 
 export type TopicNames = (topicId: string) => string
 
-/** Returns one sentence per problem; none if the group is making progress. */
+/**
+ * Returns one sentence per problem; none if the group is making progress.
+ * @param isCaughtUp whether the group has read all records of its partitions, so that it needs no members.
+ */
 export function diagnoseGroup(
   group: GroupDescription,
   issues: readonly PartitionIssue[],
   topicName: TopicNames,
   heartbeatIntervalMs: number,
+  isCaughtUp = false,
 ): string[] {
   const partitionFindings = issues.map((issue) => describeIssue(issue, topicName))
-  if (group.members.length === 0) return ['The group has no members.', ...partitionFindings]
+  if (group.members.length === 0) {
+    return isCaughtUp ? partitionFindings : ['The group has no members.', ...partitionFindings]
+  }
   const silentMs = MISSED_HEARTBEATS * heartbeatIntervalMs
   return [
     ...partitionFindings,

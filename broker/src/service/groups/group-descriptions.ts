@@ -90,6 +90,8 @@ export async function describeGroup(
   const positions = partitions.map(({ committed }, i) => extendEndToCommitted(found[i] ?? null, committed))
   const issues = partitions.flatMap((each, i) => issueOf(each, positions[i] ?? null))
   const nowMs = clock.nowMs()
+  const details = partitions.map((each, i) => partitionDetails(each, nameOf, positions[i] ?? null, nowMs))
+  const isCaughtUp = details.length > 0 && details.every(({ lagRecords }) => lagRecords === 0)
   return {
     groupId,
     state: group.state,
@@ -99,8 +101,8 @@ export async function describeGroup(
     isClassic: group.isClassic,
     members: group.members.map((member) => memberDetails(member, topics)),
     workerCount: 0,
-    partitions: partitions.map((each, i) => partitionDetails(each, nameOf, positions[i] ?? null, nowMs)),
-    reasons: diagnoseGroup(group, issues, nameOf, heartbeatIntervalMs),
+    partitions: details,
+    reasons: diagnoseGroup(group, issues, nameOf, heartbeatIntervalMs, isCaughtUp),
   }
 }
 

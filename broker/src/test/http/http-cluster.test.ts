@@ -148,7 +148,7 @@ test('a group that has read everything is at the end, also behind control batche
   const { partitions, reasons } = await ask<GroupDetails>('/v1/groups/at-end', 1)
   const [{ committedOffset, endOffset, lagRecords } = assert.fail()] = partitions
   assert.deepEqual([committedOffset, endOffset, lagRecords], [4, 4, 0])
-  assert.deepEqual(reasons, ['The group has no members.'])
+  assert.deepEqual(reasons, [], 'a group without lag needs no members')
 })
 
 test('offsets are reset and deleted through any broker', async () => {
