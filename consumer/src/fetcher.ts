@@ -112,15 +112,15 @@ export class Fetcher {
   }
 
   onSeek(partition: PartitionState): void {
-    if (this.#replicas.isOnFollower(partition)) this.#replicas.forget(partition)
+    if (this.#replicas.isOnFollower(partition)) this.#replicas.removePartition(partition)
     this.#failures.delete(partition)
     this.attachDetached()
   }
 
   forget(partition: PartitionState): void {
     this.#failures.delete(partition)
-    this.#silentBrokers.forget(partition)
-    this.#replicas.forget(partition)
+    this.#silentBrokers.unwatch(partition)
+    this.#replicas.removePartition(partition)
   }
 
   /**
@@ -334,7 +334,7 @@ export class Fetcher {
   #drop(session: FetchSession): PartitionState[] {
     this.#sessions.delete(session.id)
     if (this.#sessionsByAddress.get(session.name) === session) this.#sessionsByAddress.delete(session.name)
-    this.#silentBrokers.forget(session)
+    this.#silentBrokers.unwatch(session)
     return this.#options.core.detachSession(session.id)
   }
 

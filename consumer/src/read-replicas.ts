@@ -42,7 +42,7 @@ export class ReadReplicas {
   }
 
   redirect(partition: PartitionState, redirect: Redirect): void {
-    this.forget(partition)
+    this.removePartition(partition)
     this.#routes.set(partition, { kind: 'redirected', redirect })
   }
 
@@ -66,14 +66,14 @@ export class ReadReplicas {
     return { address: leader, placement: {} }
   }
 
-  forget(partition: PartitionState): void {
+  removePartition(partition: PartitionState): void {
     const route = this.#routes.get(partition)
     if (route?.kind === 'fallback') clearTimeout(route.timer)
     this.#routes.delete(partition)
   }
 
   close(): void {
-    for (const partition of this.#routes.keys()) this.forget(partition)
+    for (const partition of this.#routes.keys()) this.removePartition(partition)
   }
 
   #fallBack(partition: PartitionState): void {

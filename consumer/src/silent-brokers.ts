@@ -56,8 +56,8 @@ export class SilentBrokers {
     this.#progress.clear(item)
   }
 
-  forget(item: FetchSession | PartitionState): void {
-    this.#watchdog.forget(item)
+  unwatch(item: FetchSession | PartitionState): void {
+    this.#watchdog.unwatch(item)
     this.#progress.clear(item)
   }
 
@@ -84,14 +84,14 @@ export class SilentBrokers {
       const session = sessionId === null ? undefined : sessions.get(sessionId)
       if (session !== undefined) active.add(session)
       if (phase === 'detached' || phase === 'attached') this.#watchdog.watch(partition)
-      else this.#watchdog.forget(partition)
+      else this.#watchdog.unwatch(partition)
       // On a slow link, the partition's response may be queued behind other data.
       if (session !== undefined && busy.has(session) && this.#progress.mayBeQueuedBehind(session, partition)) {
         this.#watchdog.restart(partition)
       }
     }
     for (const session of sessions.values()) {
-      if (!active.has(session)) this.#watchdog.forget(session)
+      if (!active.has(session)) this.#watchdog.unwatch(session)
       else if (busy.has(session)) this.#watchdog.restart(session)
       else this.#watchdog.watch(session)
     }

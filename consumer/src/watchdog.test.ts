@@ -33,7 +33,7 @@ describe('the watchdog', () => {
       watchdog.watch('a')
       assert.deepEqual(watchdog.tick(nowMs), [])
     }
-    watchdog.forget('a')
+    watchdog.unwatch('a')
     assert.deepEqual(watchdog.tick(900), [])
   })
 })

@@ -26,7 +26,7 @@ export class Watchdog<T> {
     if (!this.#silentMs.has(item)) this.#silentMs.set(item, 0)
   }
 
-  forget(item: T): void {
+  unwatch(item: T): void {
     this.#silentMs.delete(item)
   }
 

@@ -207,7 +207,7 @@ export class LeaderStream {
     const abandoned: InFlightBatch[] = []
     for (const [correlationId, inFlight] of this.#inFlight) {
       if (inFlight.queue !== queue) continue
-      this.#settle(correlationId)
+      this.#removeInFlight(correlationId)
       this.#window.abandon(inFlight.frame)
       if (!inFlight.batch.done) abandoned.push(inFlight)
     }
@@ -325,7 +325,7 @@ export class LeaderStream {
         const correlationId = batch.correlationId ?? 0
         const inFlight = this.#inFlight.get(correlationId)
         if (inFlight === undefined) continue
-        this.#settle(correlationId)
+        this.#removeInFlight(correlationId)
         if (inFlight.batch.done) continue
         this.#unconfirmed.add(correlationId, inFlight.batch)
         this.#events.onAck(inFlight, NO_ACK)
@@ -368,7 +368,7 @@ export class LeaderStream {
       if (produceAck.error) this.#onRejected(correlationId, produceAck.error)
       return
     }
-    this.#settle(correlationId)
+    this.#removeInFlight(correlationId)
     this.#window.acknowledged(inFlight.frame, this.#environment.now())
     inFlight.frame.responded()
     if (inFlight.batch.done) return
@@ -396,7 +396,7 @@ export class LeaderStream {
   }
 
   /** Removes a batch that has received its response or never will. */
-  #settle(correlationId: number): void {
+  #removeInFlight(correlationId: number): void {
     const { sizeBytes, round } = this.#inFlight.get(correlationId)!
     this.#inFlightBytes -= sizeBytes
     this.#limit.settled(round)

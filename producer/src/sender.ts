@@ -117,7 +117,7 @@ export class Sender {
   }
 
   /** Drops a queue that is no longer used. Responses for its batches are ignored. */
-  forget(queue: PartitionQueue): void {
+  removeQueue(queue: PartitionQueue): void {
     this.#options.accumulator.active.delete(queue)
     for (const stream of this.#streams.values()) stream.abandon(queue)
     this.#lookups.succeeded(queue)

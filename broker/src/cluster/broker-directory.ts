@@ -66,7 +66,7 @@ export class BrokerDirectory {
   }
 
   /** Returns the reason to reject a connecting peer, or null to accept it. See PeerListener. */
-  refusal(peer: PeerIdentity): Rejection | null {
+  rejectionOf(peer: PeerIdentity): Rejection | null {
     const { brokerId, clusterId, image } = this.#options
     const code = 'BROKER_NOT_AVAILABLE'
     if (peer.brokerId === brokerId) return { reason: `it has this broker's own id, ${brokerId}`, code }

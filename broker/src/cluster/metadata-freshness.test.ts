@@ -39,7 +39,7 @@ test('an idle broker stays current with a majority of the controllers, and becom
   assert.deepEqual(scene.changes, [])
   scene.reachable = [2]
   await scene.clock.advance(LIMIT_MS + 500)
-  assert.equal(scene.freshness.refusal()?.retriable, true)
+  assert.equal(scene.freshness.stalenessError()?.retriable, true)
   scene.reachable = [2, 4]
   await scene.clock.advance(500)
   assert.deepEqual(scene.changes, [true, false])

@@ -160,7 +160,7 @@ export class ActiveController {
     const { metadataLog, clock } = this.#options
     const { outcomes, records, clusterId } = this.#decide(metadataLog.image)
     if (records.length === 0) {
-      settle(outcomes, clusterId, metadataLog.image.metadataOffset)
+      completeCommands(outcomes, clusterId, metadataLog.image.metadataOffset)
       return
     }
     const { position, committed } = metadataLog.append(records, clock.nowMs())
@@ -169,7 +169,7 @@ export class ActiveController {
       .then(async () => {
         invariant(position !== null, 'a committed batch has a log position')
         await metadataLog.reached(position.endOffset)
-        settle(outcomes, clusterId, position.endOffset)
+        completeCommands(outcomes, clusterId, position.endOffset)
       })
       .catch((error: unknown) => {
         const clientError = asNotController(error, metadataLog)
@@ -227,7 +227,7 @@ export class ActiveController {
  * Completes the commands of a batch. Errors are not delivered earlier than results, because an error may depend on
  * another decision in the same batch.
  */
-function settle(outcomes: readonly Outcome[], clusterId: string, metadataOffset: number): void {
+function completeCommands(outcomes: readonly Outcome[], clusterId: string, metadataOffset: number): void {
   for (const outcome of outcomes) {
     if (outcome.kind === 'error') outcome.queued.reject(outcome.error)
     else outcome.queued.resolve({ clusterId, metadataOffset, ...outcome.result })

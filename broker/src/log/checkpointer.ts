@@ -212,7 +212,7 @@ export class Checkpointer {
   }
 
   close(): void {
-    this.#core.openFiles.forget(this.#recoveryPointPath)
+    this.#core.openFiles.invalidate(this.#recoveryPointPath)
   }
 
   async #createDirectory(): Promise<void> {

@@ -223,8 +223,8 @@ class Recovery {
     const { directory, fileSystem, openFiles } = this.#core
     for (const kind of ['index', 'timeindex', 'txnindex'] as const) {
       const path = segmentFilePath(directory, sealed.baseOffset, kind)
-      openFiles.forget(path)
-      openFiles.indexes.forget(path)
+      openFiles.invalidate(path)
+      openFiles.indexes.invalidate(path)
       if (await fileSystem.exists(path)) await fileSystem.remove(path)
     }
     // The checkpoint must not refer to a file whose rename is not durable.
@@ -392,7 +392,7 @@ class Recovery {
   async #removeSegment(base: number): Promise<void> {
     const { directory, fileSystem, openFiles } = this.#core
     for (const path of Segment.paths(directory, base)) {
-      openFiles.forget(path)
+      openFiles.invalidate(path)
       if (await fileSystem.exists(path)) await fileSystem.remove(path)
     }
     this.#logBases = this.#logBases.filter((other) => other !== base)

@@ -49,6 +49,6 @@ async function ignoreDiskErrors(core: LogCore, work: () => Promise<void>): Promi
 async function releaseResources(core: LogCore, checkpointer: Checkpointer, writer: LogWriter): Promise<void> {
   await writer.close()
   core.tail.clear()
-  for (const segment of core.segments) segment.forget()
+  for (const segment of core.segments) segment.evictFromCaches()
   checkpointer.close()
 }

@@ -111,7 +111,7 @@ export class LogTransactions {
    * Drops the ended transactions whose marker is below `endOffset`. The log must be committed and written up to that
    * offset.
    */
-  settle(endOffset: number): void {
+  dropEndedBelow(endOffset: number): void {
     let count = 0
     while (count < this.#ended.length && this.#ended[count]!.markerOffset < endOffset) count++
     if (count > 0) this.#ended = this.#ended.slice(count)

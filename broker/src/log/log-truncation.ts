@@ -122,13 +122,13 @@ export async function resetLog(
 
 export async function removeIndexes(core: LogCore, segment: Segment): Promise<void> {
   for (const index of [segment.offsetIndex, segment.timeIndex]) {
-    index.forget()
+    index.releaseFile()
     if (await core.fileSystem.exists(index.path)) await core.fileSystem.remove(index.path)
   }
 }
 
 export async function removeSegment(core: LogCore, segment: Segment): Promise<void> {
-  segment.forget()
+  segment.evictFromCaches()
   for (const path of Segment.paths(core.directory, segment.baseOffset)) {
     if (await core.fileSystem.exists(path)) await core.fileSystem.remove(path)
   }

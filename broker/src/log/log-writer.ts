@@ -104,7 +104,7 @@ export class LogWriter {
    * @param keepsFile false if the file is about to be deleted. Otherwise it is synced first, because a write-back error
    * may be lost once the file is closed.
    */
-  async settle({ keepsFile }: { readonly keepsFile: boolean }): Promise<void> {
+  async releaseFile({ keepsFile }: { readonly keepsFile: boolean }): Promise<void> {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     if (this.#backgroundSync !== null) await this.#backgroundSync

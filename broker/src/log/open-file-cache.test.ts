@@ -41,10 +41,10 @@ test('leased files stay open beyond the limit, until their last lease ends', asy
 test('forgetting a file, or failing to open one, preserves the LRU order of the others', async () => {
   const cache = await cacheOf(3)
   const [a, , c] = [await handleOf(cache, 'a'), await handleOf(cache, 'b'), await handleOf(cache, 'c')]
-  cache.forget('/d/b')
+  cache.invalidate('/d/b')
   await assert.rejects(cache.acquire('/d/missing'), { code: 'ENOENT' })
   const leased = await cache.acquire('/d/a')
-  cache.forget('/d/a')
+  cache.invalidate('/d/a')
   assert.notEqual(await handleOf(cache, 'a'), a)
   leased.release()
   assert.equal(await handleOf(cache, 'c'), c)

@@ -93,7 +93,7 @@ export class OpenFileCache {
    * Invalidates the entry of a deleted file. The file is closed once unused, and the next {@link acquire} reopens the
    * path.
    */
-  forget(path: string): void {
+  invalidate(path: string): void {
     const entry = this.#entries.get(path)
     if (entry === undefined) return
     this.#entries.delete(path)
@@ -103,9 +103,9 @@ export class OpenFileCache {
     this.#close(entry)
   }
 
-  /** As {@link forget}, for all files and indexes of a directory, because another directory may take its name. */
+  /** As {@link invalidate}, for all files and indexes of a directory, because another directory may take its name. */
   forgetDirectory(directory: string): void {
-    for (const path of [...this.#entries.keys()]) if (dirname(path) === directory) this.forget(path)
+    for (const path of [...this.#entries.keys()]) if (dirname(path) === directory) this.invalidate(path)
     this.indexes.forgetDirectory(directory)
   }
 
@@ -116,7 +116,7 @@ export class OpenFileCache {
 
   /** Closes unused files, and leased ones once released. */
   async close(): Promise<void> {
-    for (const path of [...this.#entries.keys()]) this.forget(path)
+    for (const path of [...this.#entries.keys()]) this.invalidate(path)
     await Promise.all(this.#closing)
   }
 
@@ -140,7 +140,7 @@ export class OpenFileCache {
   }
 
   #evict(openCountMax: number = this.#openFilesMax): void {
-    while (this.#entries.size > openCountMax && this.#idle.oldest !== null) this.forget(this.#idle.oldest.path)
+    while (this.#entries.size > openCountMax && this.#idle.oldest !== null) this.invalidate(this.#idle.oldest.path)
   }
 
   #close(entry: Entry): void {
@@ -189,7 +189,7 @@ class IndexCache {
   readonly #bytesMax: number
   readonly #files = new Map<string, Buffer>()
   #sizeBytes = 0
-  /** Incremented by {@link forget}, because a load that began earlier may have read a replaced file. */
+  /** Incremented by {@link invalidate}, because a load that began earlier may have read a replaced file. */
   #forgetCount = 0
 
   constructor(fileSystem: FileSystem, bytesMax: number) {
@@ -212,7 +212,7 @@ class IndexCache {
   }
 
   /** Invalidates the cached file, so that the next {@link load} reads it again. */
-  forget(path: string): void {
+  invalidate(path: string): void {
     this.#forgetCount++
     this.#drop(path)
   }
@@ -224,7 +224,7 @@ class IndexCache {
     this.#sizeBytes -= known.length
   }
 
-  /** As {@link forget}, for all files of a directory. */
+  /** As {@link invalidate}, for all files of a directory. */
   forgetDirectory(directory: string): void {
     this.#forgetCount++
     for (const path of [...this.#files.keys()]) if (dirname(path) === directory) this.#drop(path)

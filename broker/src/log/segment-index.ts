@@ -121,9 +121,9 @@ class IndexFile<Entry> {
   }
 
   /** Releases the file, which the caller deletes. */
-  forget(): void {
-    this.#openFiles.forget(this.path)
-    this.#openFiles.indexes.forget(this.path)
+  releaseFile(): void {
+    this.#openFiles.invalidate(this.path)
+    this.#openFiles.indexes.invalidate(this.path)
   }
 
   /** Entries of the file, then those in memory. */
@@ -182,7 +182,7 @@ class IndexFile<Entry> {
     let bytes = await this.#openFiles.indexes.load(this.path)
     if (wanted !== null && bytes.length < wanted) {
       // The cached copy predates the last persist.
-      this.#openFiles.indexes.forget(this.path)
+      this.#openFiles.indexes.invalidate(this.path)
       bytes = await this.#openFiles.indexes.load(this.path)
     }
     const whole = bytes.length - (bytes.length % this.#format.sizeBytes)
@@ -201,7 +201,7 @@ class IndexFile<Entry> {
     this.#persistedCount = endPosition / this.#format.sizeBytes
     this.#tail = NO_ENTRIES
     this.#tailCount = 0
-    this.#openFiles.indexes.forget(this.path)
+    this.#openFiles.indexes.invalidate(this.path)
   }
 }
 

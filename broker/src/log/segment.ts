@@ -363,11 +363,11 @@ export class Segment {
   }
 
   /** Removes the segment's files from the open-file and index caches. */
-  forget(): void {
-    this.#openFiles.forget(this.logPath)
-    this.offsetIndex.forget()
-    this.timeIndex.forget()
-    this.#abortedIndex?.forget()
+  evictFromCaches(): void {
+    this.#openFiles.invalidate(this.logPath)
+    this.offsetIndex.releaseFile()
+    this.timeIndex.releaseFile()
+    this.#abortedIndex?.releaseFile()
   }
 
   #openAbortedIndex(): AbortedIndex {

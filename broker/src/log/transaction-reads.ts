@@ -42,7 +42,7 @@ export class TransactionReads {
   committed(endOffset: Offset): void {
     const core = this.#core
     core.committedEnd = endOffset
-    core.transactions?.settle(Math.min(endOffset, core.writtenEndOffset))
+    core.transactions?.dropEndedBelow(Math.min(endOffset, core.writtenEndOffset))
   }
 
   /**

@@ -106,10 +106,10 @@ function identityMismatchOf(peer: PeerIdentity, own: PeerIdentity, certificate: 
  * the registered one: it may be an old process that is still running, or one that was given the same id by mistake.
  */
 export function rejectionOfDialled(
-  listener: Pick<PeerListener, 'refusal' | 'mayReplicate'>,
+  listener: Pick<PeerListener, 'rejectionOf' | 'mayReplicate'>,
   peer: PeerIdentity,
 ): Rejection | null {
-  const rejection = listener.refusal(peer)
+  const rejection = listener.rejectionOf(peer)
   if (rejection !== null || listener.mayReplicate(peer)) return rejection
   return unavailable(
     `broker ${peer.brokerId} with data directory ${peer.directoryId}, run ${peer.runs.at(-1)}, is not the one that is registered`,

@@ -86,7 +86,7 @@ export interface PeerListener {
    */
   mayReplicate(peer: PeerIdentity): boolean
   /** Returns the reason to reject connections with a peer, or null. Called for every hello and every incoming frame. */
-  refusal(peer: PeerIdentity): Rejection | null
+  rejectionOf(peer: PeerIdentity): Rejection | null
   onMessage(message: Message<Buffer>): void
   /**
    * Called when a message could not be sent because its queue was full or its peer is not connected. Never called from

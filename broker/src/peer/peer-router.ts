@@ -16,7 +16,7 @@ import type { PeerRequests } from './peer-requests.ts'
 export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 
 /** Decides which brokers may connect, and which may participate in Raft groups. */
-export type PeerAdmission = Pick<PeerListener, 'refusal' | 'mayReplicate'>
+export type PeerAdmission = Pick<PeerListener, 'rejectionOf' | 'mayReplicate'>
 
 export interface PeerRouterOptions {
   readonly admission: PeerAdmission
@@ -77,8 +77,8 @@ export class PeerRouter implements PeerListener {
     return this.#options.admission.mayReplicate(peer)
   }
 
-  refusal(peer: PeerIdentity): Rejection | null {
-    return this.#options.admission.refusal(peer)
+  rejectionOf(peer: PeerIdentity): Rejection | null {
+    return this.#options.admission.rejectionOf(peer)
   }
 
   onMessage(message: Message<Buffer>): void {

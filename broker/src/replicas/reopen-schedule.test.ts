@@ -24,6 +24,6 @@ test('the delay is 1 s again after ten minutes, after the clock was set back, an
   attempts(schedule, 0, 100_000)
   assert.equal(attempts(schedule, 1_000_000, 1_005_000)[0], 1000)
   assert.equal(attempts(schedule, 500, 5000)[0], 1000)
-  schedule.forget('a')
+  schedule.remove('a')
   assert.equal(attempts(schedule, 5000, 9000)[0], 1000)
 })

@@ -45,7 +45,7 @@ export class ReopenSchedule {
   }
 
   /** Called when the replica is removed from this broker. */
-  forget(replica: string): void {
+  remove(replica: string): void {
     this.#attempts.delete(replica)
   }
 }

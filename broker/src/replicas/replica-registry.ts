@@ -236,7 +236,7 @@ export class ReplicaRegistry {
     const replica = entry.replicasByPartition.get(partition)
     entry.replicasByPartition.delete(partition)
     entry.failed.delete(partition)
-    this.#reopenings.forget(raftGroupKey(topicId, partition))
+    this.#reopenings.remove(raftGroupKey(topicId, partition))
     this.#listeners.notify()
     const reason = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })
     const name = { topic, topicId, partition }

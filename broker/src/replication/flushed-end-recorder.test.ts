@@ -61,7 +61,7 @@ test('a busy group is stored once a second, and a closed one is not', async () =
   marks.stop()
   const before = disk.syncCount
   marks.advanced(groups[1]!)
-  marks.forget(groups[1]!)
+  marks.remove(groups[1]!)
   await clock.advance(10_000, turn)
   assert.equal(disk.syncCount, before)
 })

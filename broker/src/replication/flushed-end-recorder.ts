@@ -40,7 +40,7 @@ export class FlushedEndRecorder {
     this.#schedule()
   }
 
-  forget(group: RecordedGroup): void {
+  remove(group: RecordedGroup): void {
     this.#advanced.delete(group)
   }
 

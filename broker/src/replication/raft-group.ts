@@ -387,7 +387,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #stop(): void {
     this.#stopped = true
     this.#context.ticks.remove(this)
-    this.#context.flushedEnds.forget(this)
+    this.#context.flushedEnds.remove(this)
     this.#context.groups.unregister(this)
     this.#context.elections.leave(this)
     this.#context.dormant?.remove(this)

@@ -37,13 +37,13 @@ test('a denial names the operation and topic, and a new ACL takes effect immedia
   const cluster = new Cluster()
   const access = cluster.open('on')
   const before = access.version
-  const error = access.refusal(ALICE, 'read', 'topic', 't')
+  const error = access.authorizationError(ALICE, 'read', 'topic', 't')
   assert.equal(error?.code, 'TOPIC_AUTHORIZATION_FAILED')
   assert.match(error.message, /User:alice has no right to read topic "t"/)
   assert.equal(cluster.events.length, 1)
   cluster.add(acl({}))
   assert.notEqual(access.version, before)
-  assert.equal(access.refusal(ALICE, 'read', 'topic', 't'), null)
+  assert.equal(access.authorizationError(ALICE, 'read', 'topic', 't'), null)
   assert.throws(() => access.assert(ALICE, 'read', 'group', 'g'), { code: 'GROUP_AUTHORIZATION_FAILED' })
 })
 
@@ -55,10 +55,10 @@ test('filtering a list writes nothing to the audit log', () => {
 
 test('mode log allows everything and logs would-be denials; mode off logs nothing', () => {
   const cluster = new Cluster()
-  assert.equal(cluster.open('off').refusal(ALICE, 'read', 'topic', 't'), null)
+  assert.equal(cluster.open('off').authorizationError(ALICE, 'read', 'topic', 't'), null)
   assert.deepEqual(cluster.events, [])
   const access = cluster.open('log')
-  assert.equal(access.refusal(ALICE, 'read', 'topic', 't'), null)
+  assert.equal(access.authorizationError(ALICE, 'read', 'topic', 't'), null)
   assert.equal(access.allows(ALICE, 'read', 'topic', 't'), true)
   assert.deepEqual(
     cluster.events.map(({ event, details }) => [event, details['by']]),
@@ -70,7 +70,7 @@ test('an ACL host is matched against the client address without its port', () =>
   const cluster = new Cluster()
   cluster.add(acl({ host: '10.0.0.0/24' }))
   const access = cluster.open('on')
-  assert.equal(access.refusal(ALICE, 'read', 'topic', 't'), null)
+  assert.equal(access.authorizationError(ALICE, 'read', 'topic', 't'), null)
   const elsewhere = { ...ALICE, connection: { clientAddress: '10.0.1.1:5000' } }
-  assert.equal(access.refusal(elsewhere, 'read', 'topic', 't')?.code, 'TOPIC_AUTHORIZATION_FAILED')
+  assert.equal(access.authorizationError(elsewhere, 'read', 'topic', 't')?.code, 'TOPIC_AUTHORIZATION_FAILED')
 })

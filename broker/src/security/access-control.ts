@@ -99,11 +99,16 @@ export class AccessControl {
   }
 
   /** Returns the authorization error, or null if allowed. Denials are written to the audit log. */
-  refusal(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): StratalogError | null {
+  authorizationError(
+    caller: AccessCaller,
+    operation: Operation,
+    type: ResourceType,
+    name: string,
+  ): StratalogError | null {
     return this.isEnabled ? this.refusalUnlessAny(caller, [{ operation, type, name }]) : null
   }
 
-  /** Like {@link refusal}, but any one of the alternatives suffices. The error and the audit log name the last one. */
+  /** Like {@link authorizationError}, but any one of the alternatives suffices. The error and the audit log name the last one. */
   refusalUnlessAny(caller: AccessCaller, alternatives: readonly RequiredPermission[]): StratalogError | null {
     const { rights, audit } = this.#options
     const { mode } = rights
@@ -125,13 +130,15 @@ export class AccessControl {
 
   /**
    * Asserts a permission that the whole call needs. An open call is revoked if it loses the permission. Errors: those
-   * of {@link refusal}.
+   * of {@link authorizationError}.
    */
   assert(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): void {
-    const error = this.refusal(caller, operation, type, name)
+    const error = this.authorizationError(caller, operation, type, name)
     if (error !== null) throw error
     if (!this.isEnforced) return
-    caller.authorization?.require(`${operation} ${type} ${name}`, () => this.refusal(caller, operation, type, name))
+    caller.authorization?.require(`${operation} ${type} ${name}`, () =>
+      this.authorizationError(caller, operation, type, name),
+    )
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */

@@ -68,7 +68,7 @@ export class LeaderErrorDelay {
   /** Reports all delayed errors immediately. */
   close(): void {
     this.#stopListening()
-    this.#settle(() => true)
+    this.#reportDue(() => true)
     this.#cancelTimer?.()
     if (this.#nextCheck !== null) clearImmediate(this.#nextCheck)
     this.#cancelTimer = null
@@ -83,21 +83,21 @@ export class LeaderErrorDelay {
     if (this.#delayed.length === 0) return
     this.#nextCheck ??= setImmediate(() => {
       this.#nextCheck = null
-      this.#settle(() => false)
+      this.#reportDue(() => false)
     })
   }
 
   #onTimer(): void {
     this.#cancelTimer = null
     const nowMs = this.#clock.monotonicMs()
-    this.#settle(({ sinceMs }) => nowMs - sinceMs >= DELAY_MS)
+    this.#reportDue(({ sinceMs }) => nowMs - sinceMs >= DELAY_MS)
     const [oldest] = this.#delayed
     if (oldest === undefined) return
     this.#cancelTimer = this.#clock.schedule(Math.max(1, oldest.sinceMs + DELAY_MS - nowMs), () => this.#onTimer())
   }
 
   /** Reports the errors whose partition now has a leader, and those whose delay has elapsed. */
-  #settle(isOver: (delayed: DelayedError) => boolean): void {
+  #reportDue(isOver: (delayed: DelayedError) => boolean): void {
     const all = this.#delayed
     this.#delayed = []
     for (const delayed of all) {

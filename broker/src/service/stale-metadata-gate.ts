@@ -16,7 +16,7 @@ const DIAGNOSTIC_OPERATIONS: ReadonlySet<string> = new Set([
   'readMetrics',
 ])
 
-export type Freshness = Pick<MetadataFreshness, 'isStale' | 'refusal' | 'interruption' | 'onChange'>
+export type Freshness = Pick<MetadataFreshness, 'isStale' | 'stalenessError' | 'interruption' | 'onChange'>
 
 export class StaleMetadataGate {
   readonly #freshness: Freshness | null
@@ -33,7 +33,7 @@ export class StaleMetadataGate {
 
   /** The reason why the broker is not ready; null if it is ready. */
   get refusal(): StratalogError | null {
-    return this.#freshness?.refusal() ?? null
+    return this.#freshness?.stalenessError() ?? null
   }
 
   /**

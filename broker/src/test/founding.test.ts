@@ -4,8 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { setTimeout as delay } from 'node:timers/promises'
 import { MetadataService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import type { BrokerDependencies } from '../broker.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
 import { CutPeers } from '../testing/network/cut-peers.ts'
@@ -13,7 +13,6 @@ import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 import { freePort } from '../testing/test-cluster.ts'
 
 const FOUNDED_TWICE = /cluster production was founded twice/
-const DEADLINE_MS = 60_000
 
 /** Controllers 1 to 3, and broker 4. */
 class Hosts implements AsyncDisposable {
@@ -83,14 +82,6 @@ class Hosts implements AsyncDisposable {
   }
 }
 
-async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = AbortSignal.timeout(DEADLINE_MS)
-  while (!(await condition())) {
-    assert.ok(!deadline.aborted, `timed out waiting until ${what}`)
-    await delay(25)
-  }
-}
-
 test('brokers of the first founding refuse a second one, running or not, and keep their data', async () => {
   await using hosts = await Hosts.create()
   const failures: unknown[] = []
@@ -127,7 +118,7 @@ test('brokers of the first founding refuse a second one, running or not, and kee
 
   isCut = false
   network!.update()
-  await until('the running broker stops', () => failures.length > 0)
+  await until(() => failures.length > 0, 'the running broker stops')
   assert.match(String(failures[0]), /controllers 2, 3 were replaced: .*cluster production was founded twice/)
   await hosts.stop(4)
 
@@ -156,7 +147,7 @@ test('without cluster.id, health names a refused broker of the first cluster unt
     for (const at of [1, 2]) assert.match(await causesAt(at), new RegExp(`broker ${id} belongs to another cluster`))
     await hosts.wipe(id)
     await hosts.start(id)
-    await until('the report is cleared', async () => !(await causesAt(1)).includes('another cluster'))
+    await until(async () => !(await causesAt(1)).includes('another cluster'), 'the report is cleared')
   }
 })
 

@@ -6,8 +6,8 @@ import { test } from 'node:test'
 import { startTestCluster } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
+import { until } from '@stratalog/test-support'
 import { createConsumer } from '../index.ts'
-import { until } from './group/group-world.ts'
 
 const TOPIC = 'changelog'
 const KEY_COUNT = 10

@@ -1,9 +1,9 @@
 /** Closing waits for no timer: every interval and timeout here is too long to expire. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { createConsumer } from '../index.ts'
-import { GroupWorld, range, until } from './group/group-world.ts'
+import { GroupWorld, range } from './group/group-world.ts'
 import { nextEvent } from './scripted-broker.ts'
 
 test('a member of a group closes when its last record is processed, without waiting for a heartbeat or a commit interval', async () => {

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient, type StratalogError } from '@stratalog/client'
 import { createProducer, jsonSerde, type Producer } from '@stratalog/producer'
+import { until } from '@stratalog/test-support'
 import {
   createConsumer,
   DEAD_LETTER_HEADERS,
@@ -13,7 +14,7 @@ import {
   type PoisonedEvent,
   type SubscribeOptions,
 } from '../index.ts'
-import { numbersIn, range, until } from './group/group-world.ts'
+import { numbersIn, range } from './group/group-world.ts'
 
 const PARTITION_COUNT = 6
 

@@ -4,8 +4,9 @@ import { after, before, describe, it } from 'node:test'
 import { startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer, type Producer, TransactionOutcomeError } from '@stratalog/producer'
+import { until } from '@stratalog/test-support'
 import { type Consumer, createConsumer, type GroupSubscription, type Isolation } from '../index.ts'
-import { numbersIn, range, until } from './group/group-world.ts'
+import { numbersIn, range } from './group/group-world.ts'
 
 const PARTITION_COUNT = 6
 const MIB = 1024 * 1024

@@ -10,7 +10,7 @@ export interface Confirmation {
   /** The name that the user must type to confirm. */
   readonly name: string
   /** The error message if the user does not confirm, such as `topic x was not deleted`. */
-  readonly refusal: string
+  readonly declinedMessage: string
 }
 
 /**
@@ -19,10 +19,10 @@ export interface Confirmation {
  */
 export async function confirm(confirmation: Confirmation, yes: boolean): Promise<void> {
   if (yes) return
-  const { warning, name, refusal } = confirmation
-  if (!process.stdin.isTTY) throw usageError(refusal, 'add --yes to skip the confirmation')
+  const { warning, name, declinedMessage } = confirmation
+  if (!process.stdin.isTTY) throw usageError(declinedMessage, 'add --yes to skip the confirmation')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   const answer = await terminal.question(escapeControls(`${warning} Type ${name} to confirm: `))
   terminal.close()
-  if (answer.trim() !== name) throw usageError(refusal, `the input does not match ${name}`)
+  if (answer.trim() !== name) throw usageError(declinedMessage, `the input does not match ${name}`)
 }

@@ -23,7 +23,7 @@ import type { WrittenEnd } from './visibility.ts'
 /** State shared by all writers of a producer. */
 export interface WriterContext {
   readonly environment: SenderEnvironment
-  readonly sender: Pick<Sender, 'wake' | 'compress' | 'forget'>
+  readonly sender: Pick<Sender, 'wake' | 'compress' | 'removeQueue'>
   readonly queues: TransactionQueues
   readonly pool: BuilderPool
   readonly drainRate: Pick<DrainRate, 'failed'>
@@ -161,7 +161,7 @@ export class BatchWriter {
     this.#fail(error)
     for (const queue of this.#accumulator.queues()) {
       queue.failAll(error)
-      this.#context.sender.forget(queue)
+      this.#context.sender.removeQueue(queue)
     }
     this.end()
   }

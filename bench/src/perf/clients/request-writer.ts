@@ -58,7 +58,7 @@ export class RequestWriter implements Writer {
   enqueue(record: LoadRecord): Promise<void> | undefined {
     this.#unacknowledged.throwIfFailed()
     const { lingerMs } = this.#options.batching
-    const { lane: brokerQueue } = this.#add({ ...record, value: Buffer.from(record.value) }, lingerMs)
+    const { brokerQueue } = this.#add({ ...record, value: Buffer.from(record.value) }, lingerMs)
     if (lingerMs === 0) this.#scheduleSend(brokerQueue)
     else brokerQueue.timer ??= setTimeout(() => this.#onTimer(brokerQueue), lingerMs)
     return this.#unacknowledged.hasCapacity
@@ -74,7 +74,7 @@ export class RequestWriter implements Writer {
   }
 
   send(record: LoadRecord): Promise<void> {
-    const { lane: brokerQueue, batch } = this.#add(record, 0)
+    const { brokerQueue, batch } = this.#add(record, 0)
     this.#scheduleSend(brokerQueue)
     return new Promise((resolve, reject) => {
       batch.waiters.push((error) => (error === null ? resolve() : reject(error)))
@@ -86,7 +86,7 @@ export class RequestWriter implements Writer {
     await this.#options.close()
   }
 
-  #add(record: LoadRecord, lingerMs: number): { readonly lane: BrokerQueue; readonly batch: Batch } {
+  #add(record: LoadRecord, lingerMs: number): { readonly brokerQueue: BrokerQueue; readonly batch: Batch } {
     const { batching, leaders, partitionOfKey } = this.#options
     const partition = record.partition ?? partitionOfKey(record.key)
     const brokerQueue = this.#brokerQueues.get(leaders[partition]!)!
@@ -104,7 +104,7 @@ export class RequestWriter implements Writer {
     batch.records.push({ ...record, partition })
     batch.bytes += length
     this.#unacknowledged.add(length)
-    return { lane: brokerQueue, batch }
+    return { brokerQueue: brokerQueue, batch }
   }
 
   /** Schedules a send for the end of the current tick, so that the records added in this tick share a request. */

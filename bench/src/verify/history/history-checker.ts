@@ -153,7 +153,7 @@ export class HistoryChecker {
     }
     for (let index = 0; index < count; index++)
       writer.ok(first + index, offset < 0 ? -1 : offset + index, event.leader ?? Number.POSITIVE_INFINITY)
-    writer.settle()
+    writer.dropCompleted()
     const ledger = this.#partition(partition)
     if (offset + count > 1) ledger.firstLaterOkMs = Math.min(ledger.firstLaterOkMs, event.at)
   }
@@ -162,7 +162,7 @@ export class HistoryChecker {
     const writer = this.#writer(event.producer, event.partition)
     const end = event.first + event.count
     for (let sequence = event.first; sequence < end; sequence++) writer[event.kind](sequence)
-    writer.settle()
+    writer.dropCompleted()
   }
 
   #poll(event: PollEvent): void {

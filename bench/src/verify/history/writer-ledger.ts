@@ -122,7 +122,7 @@ export class WriterLedger {
   }
 
   /** Drops invocations whose outcomes are all known. Outcomes may arrive out of order when a value was retried. */
-  settle(): void {
+  dropCompleted(): void {
     while (this.#states.get(this.#settledEnd) & (OK | FAIL | INFO)) this.#settledEnd++
     while (this.#head < this.#invocations.length && this.#invocations[this.#head]!.end <= this.#settledEnd) this.#head++
     if (this.#head > 1024 && this.#head * 2 > this.#invocations.length) {

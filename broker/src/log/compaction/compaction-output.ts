@@ -115,7 +115,7 @@ export async function replaceSegment(
     try {
       await removeIndexes(core, old)
       await core.fileSystem.rename(path, old.logPath)
-      core.openFiles.forget(old.logPath)
+      core.openFiles.invalidate(old.logPath)
       fresh.sealedAtMs = old.sealedAtMs
       fresh.cleaned = old.cleaned
       core.segments = core.segments.with(core.segments.indexOf(old), fresh)
@@ -137,7 +137,7 @@ export async function replaceSegment(
  */
 async function removeAbortedIndex({ fileSystem }: LogCore, { abortedIndex }: Segment): Promise<void> {
   if (abortedIndex === null) return
-  abortedIndex.forget()
+  abortedIndex.releaseFile()
   if (await fileSystem.exists(abortedIndex.path)) await fileSystem.remove(abortedIndex.path)
 }
 

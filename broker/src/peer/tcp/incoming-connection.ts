@@ -126,7 +126,7 @@ export class IncomingConnection {
   /** Repeats the handshake checks whose result can change while the connection is open. */
   #currentRejection(peer: PeerIdentity): Rejection | null {
     const { identity, listener } = this.#context
-    return revocationRejection(this.#certificate) ?? clusterRejection(peer, identity()) ?? listener.refusal(peer)
+    return revocationRejection(this.#certificate) ?? clusterRejection(peer, identity()) ?? listener.rejectionOf(peer)
   }
 
   #onAnnouncement(kind: string, body: Buffer, brokerId: number): void {
@@ -153,7 +153,7 @@ export class IncomingConnection {
       own: identity(),
       brokerId: this.#peer?.brokerId ?? null,
       certificate: this.#certificate,
-      refusal: (each) => listener.refusal(each),
+      refusal: (each) => listener.rejectionOf(each),
     })
     if (refusal !== null) return refusal
     if (this.#peer !== null) {

@@ -183,7 +183,8 @@ export class OutgoingConnection {
       own: identity(),
       brokerId: this.#peer?.brokerId ?? this.#target.brokerId,
       certificate,
-      refusal: (peer) => (this.#target.brokerId === null ? listener.refusal(peer) : rejectionOfDialled(listener, peer)),
+      refusal: (peer) =>
+        this.#target.brokerId === null ? listener.rejectionOf(peer) : rejectionOfDialled(listener, peer),
     })
     const isFirst = this.#peer === null
     if (refusal !== null) this.#refuse(asLocalRejection(refusal))

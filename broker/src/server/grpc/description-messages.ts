@@ -48,13 +48,13 @@ function brokerState({ isUp, isDrained, isDecommissioning, report }: BrokerDescr
 
 export function hostMessage(host: HostsDescription['hosts'][number]): stratalog.v1.BrokerHost.$Properties {
   if ('error' in host) return { brokerId: host.brokerId, error: toErrorDetail(host.error) }
-  const { brokerId, clockAheadMs, roundTripMs, facts } = host
+  const { brokerId, clockAheadMs, roundTripMs, info } = host
   return {
-    ...facts,
+    ...info,
     brokerId,
     clockAheadMs: Math.round(clockAheadMs),
     roundTripMs: Math.round(roundTripMs),
-    certificates: [...facts.certificates],
+    certificates: [...info.certificates],
   }
 }
 

@@ -91,7 +91,7 @@ export class WorkStreamHandler {
 
   #handle(request: WorkRequest, { queue, worker }: WorkSession): void {
     const { want, wantAhead, stop, results, extend, takes, cancelledTakes } = request
-    if (results.length > 0) this.#settle(results.map(jobResultOf), queue)
+    if (results.length > 0) this.#submitResults(results.map(jobResultOf), queue)
     if (extend) queue.extendAll(worker)
     if (want + wantAhead > 0) {
       this.#creditCount += want + wantAhead
@@ -124,7 +124,7 @@ export class WorkStreamHandler {
     if (!hasResponded) this.#takes.set(id, end)
   }
 
-  #settle(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
+  #submitResults(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
     const settled = queue.settle(results, this.#session!.worker.options.mayDeadLetter)
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail' || outcome.kind === 'retry')
     // A rejection means that the queue has closed. The queue then fails this call itself, with the same error.

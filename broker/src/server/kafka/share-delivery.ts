@@ -106,7 +106,7 @@ export class ShareDelivery {
       if (!session.isClosed) this.#send(read)
       session.noteResponse(wantedCount, wantedCount - this.#pending.size)
     } finally {
-      session.pendingRelease = this.#settle([...this.#pending], { kind: 'give-back' })
+      session.pendingRelease = this.#submitOutcome([...this.#pending], { kind: 'give-back' })
       // The next request reports an unexpected error, if there is one.
       session.pendingRelease.catch(() => undefined)
       this.#pending.clear()
@@ -128,7 +128,7 @@ export class ShareDelivery {
     }
     // Adds the errors of the lost topics to the response.
     this.#readableTopics()
-    taking.then((late) => this.#settle(recordsOf(topics, late), { kind: 'give-back' })).catch(() => undefined)
+    taking.then((late) => this.#submitOutcome(recordsOf(topics, late), { kind: 'give-back' })).catch(() => undefined)
     return []
   }
 
@@ -164,14 +164,14 @@ export class ShareDelivery {
     }
     // These records were deleted after the coordinator read them. Acknowledge them, so that they are not redelivered.
     for (const record of removed) this.#pending.delete(record)
-    await this.#settle(removed, { kind: 'done' })
+    await this.#submitOutcome(removed, { kind: 'done' })
     return found
   }
 
   /** @returns the records whose locks were renewed. */
   async #renew(read: readonly ReadPartition[]): Promise<readonly ReadPartition[]> {
     const all = read.flatMap(({ records }) => records)
-    const renewed = await this.#settle(all, { kind: 'extend' })
+    const renewed = await this.#submitOutcome(all, { kind: 'extend' })
     return read
       .map((partition) => ({ ...partition, records: partition.records.filter((record) => renewed.has(record)) }))
       .filter(({ records }) => records.length > 0)
@@ -226,7 +226,7 @@ export class ShareDelivery {
     return isStratalogError(name) ? name : null
   }
 
-  #settle(records: readonly ShareRecord[], outcome: JobResult['outcome']): Promise<ReadonlySet<ShareRecord>> {
+  #submitOutcome(records: readonly ShareRecord[], outcome: JobResult['outcome']): Promise<ReadonlySet<ShareRecord>> {
     return settleRecords(this.#services, this.#context, this.#session.groupId, records, outcome)
   }
 }

@@ -140,7 +140,7 @@ export class FetchSession<Wanted extends SessionKey> {
         }
       },
       complete: (outcomes) =>
-        round === this.#round ? taken.map((entry, index) => this.#settle(entry, outcomes[index]!, isFull)) : null,
+        round === this.#round ? taken.map((entry, index) => this.#applyOutcome(entry, outcomes[index]!, isFull)) : null,
     }
   }
 
@@ -176,7 +176,11 @@ export class FetchSession<Wanted extends SessionKey> {
   }
 
   /** @returns whether the response includes the partition. */
-  #settle(entry: Entry<Wanted>, { range, hasRecords, isUrgent, isCaughtUp }: SessionOutcome, isFull: boolean): boolean {
+  #applyOutcome(
+    entry: Entry<Wanted>,
+    { range, hasRecords, isUrgent, isCaughtUp }: SessionOutcome,
+    isFull: boolean,
+  ): boolean {
     const needsAttention = range === null || hasRecords || isUrgent
     const isIncluded = needsAttention || !isSameRange(entry.sent, range)
     entry.sent = range

@@ -23,7 +23,7 @@ import {
 import { RECORD_COPIES, reserve } from '../plain-records/response-memory.ts'
 import type { NamedPartition } from '../produce/batch-appender.ts'
 import { LiveRecords, type LiveRecordsOptions } from '../record-search/live-records.ts'
-import { type RecordDetails, VALUE_BYTES_MAX } from '../record-search/record-facts.ts'
+import { type RecordDetails, VALUE_BYTES_MAX } from '../record-search/record-details.ts'
 import { type PartialActivity, RecordQueries, type RecordQueriesOptions } from '../record-search/record-queries.ts'
 import { RecordTail, type TailRequest } from '../record-search/record-tail.ts'
 import { sizeOf as sizeOfRecord } from '../record-search/search-progress.ts'
@@ -140,7 +140,10 @@ export class FetchApi {
     if (endOffset < 0) return invalidField('end_offset', `end_offset is ${endOffset}; it must be 0 or more`)
     const { quotas, clock } = this.#options
     const authorizer = this.#authorizerFor('read', context)
-    const permission = { refusal: () => authorizer.refusal(start.topic), onLost: authorizer.interruption([start]) }
+    const permission = {
+      refusal: () => authorizer.authorizationError(start.topic),
+      onLost: authorizer.interruption([start]),
+    }
     const found = permission.refusal() ?? this.#options.registry.get(start.topic, start.partition, topicId)
     if (isStratalogError(found)) return found
     const { rack = '', redirectEpoch, anyReplica } = start
@@ -214,7 +217,8 @@ export class FetchApi {
     const authorizer = this.#authorizerFor('read', context)
     if (isCounted) {
       // End the quota wait only if all topics are denied, so that including a denied topic cannot bypass the quota.
-      const hasLostAll = (): boolean => request.queries.every(({ topic }) => authorizer.refusal(topic) !== null)
+      const hasLostAll = (): boolean =>
+        request.queries.every(({ topic }) => authorizer.authorizationError(topic) !== null)
       await unlessInterrupted(interruptionOf(context, hasLostAll), quotas.whenWithin(quotas.read, context))
     }
     const responses = await authorizer.serveAllowed(
@@ -263,11 +267,11 @@ export class FetchApi {
     access.assert(context, 'read', 'topic', topic)
     if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
-    const facts = await this.#queries.describe(topic, partition, offset)
+    const details = await this.#queries.describe(topic, partition, offset)
     assertAuthorized(context)
-    resizeForSending(reservation, sizeOfRecord(facts.record))
-    if (quotas.read.isUsed) quotas.read.spend(context, sizeOfRecord(facts.record))
-    return facts
+    resizeForSending(reservation, sizeOfRecord(details.record))
+    if (quotas.read.isUsed) quotas.read.spend(context, sizeOfRecord(details.record))
+    return details
   }
 
   /** Follows new records. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link LiveRecords}. */
@@ -355,7 +359,7 @@ export class FetchApi {
     )
     if (woken.length === 0) return await internalTopics.present(context, queries, { partitions, release })
     const checked = woken.map(({ topic }, index) => {
-      const refusal = authorizer.refusal(topic)
+      const refusal = authorizer.authorizationError(topic)
       return refusal === null ? wokenResponses[index]! : failedBatches(refusal)
     })
     const all = { partitions: [...partitions, ...checked], release }

@@ -49,7 +49,7 @@ export class ClusterHealth {
   find(brokers: readonly BrokerStatus[], partitions: readonly PartitionStatus[]): readonly Problem[] {
     const { clock, controllers, hostOf } = this.#options
     const nowMs = clock.nowMs()
-    const facts = { brokers, partitions, groups: this.#groups, controllers: controllers(), hostOf, nowMs }
-    return this.#times.complete(findProblems(facts), nowMs)
+    const snapshot = { brokers, partitions, groups: this.#groups, controllers: controllers(), hostOf, nowMs }
+    return this.#times.complete(findProblems(snapshot), nowMs)
   }
 }

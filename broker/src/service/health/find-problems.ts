@@ -23,8 +23,8 @@ export interface ClusterSnapshot {
   readonly nowMs: number
 }
 
-export function findProblems(facts: ClusterSnapshot): Problem[] {
-  const { brokers, partitions, groups, controllers, hostOf, nowMs } = facts
+export function findProblems(snapshot: ClusterSnapshot): Problem[] {
+  const { brokers, partitions, groups, controllers, hostOf, nowMs } = snapshot
   const causes = findPartitionCauses(brokers, partitions, controllers)
   const up = brokers.filter((broker) => !isDown(broker))
   const problems = [

@@ -10,14 +10,14 @@ import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
-import { type HostInfo, readHostInfo } from './host-facts.ts'
+import { type HostInfo, readHostInfo } from './host-info.ts'
 
 export interface BrokerHost {
   readonly brokerId: number
   /** Clock offset relative to the responding broker, accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
-  readonly facts: HostInfo
+  readonly info: HostInfo
 }
 
 export interface HostsDescription {
@@ -85,11 +85,11 @@ export class HostApi {
     const { requests, clock } = this.#options
     const startedMs = clock.monotonicMs()
     try {
-      const facts = await requests.send(brokerId, HOST, null)
+      const info = await requests.send(brokerId, HOST, null)
       const roundTripMs = clock.monotonicMs() - startedMs
       // A broker reads its clock just before it responds, so only the return trip has elapsed since.
-      const clockAheadMs = facts.nowMs - (clock.nowMs() - roundTripMs / 2)
-      return { brokerId, roundTripMs, clockAheadMs, facts }
+      const clockAheadMs = info.nowMs - (clock.nowMs() - roundTripMs / 2)
+      return { brokerId, roundTripMs, clockAheadMs, info }
     } catch (error) {
       if (isStratalogError(error)) return { brokerId, error }
       throw error

@@ -124,7 +124,8 @@ export class BatchAppender {
       done(outcome)
       produceBudget.release(chargedBytes)
     }
-    const found = validateBatchRequest(target, batch) ?? this.#authorizer.refusal(target.topic) ?? this.#find(target)
+    const found =
+      validateBatchRequest(target, batch) ?? this.#authorizer.authorizationError(target.topic) ?? this.#find(target)
     if (found instanceof StratalogError) {
       this.#refuse(target, found, finish)
       return

@@ -15,7 +15,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { type AccessCaller, type AccessControl, CLUSTER, creationPermissions } from '../../security/access-control.ts'
 
 export interface DeadLetterAccessOptions {
-  readonly access: Pick<AccessControl, 'allows' | 'refusal' | 'refusalUnlessAny'>
+  readonly access: Pick<AccessControl, 'allows' | 'authorizationError' | 'refusalUnlessAny'>
   readonly image: () => Pick<MetadataImage, 'topicsByName'>
   readonly topicDefaults: TopicDefaults
 }
@@ -56,7 +56,7 @@ export class DeadLetterAccess {
     if (this.isQueue(topic)) return true
     const { access } = this.#options
     const name = topic + DEAD_SUFFIX
-    if (access.refusal(caller, 'write', 'topic', name) !== null) return false
+    if (access.authorizationError(caller, 'write', 'topic', name) !== null) return false
     return this.#exists(name) || access.refusalUnlessAny(caller, creationPermissions(name)) === null
   }
 

@@ -17,7 +17,7 @@ import type { Quotas } from '../security/quotas.ts'
 import { isSchedule, type RunTimes } from './job-times.ts'
 
 export interface ScheduleOwnersOptions {
-  readonly access: Pick<AccessControl, 'refusal' | 'isEnforced'>
+  readonly access: Pick<AccessControl, 'authorizationError' | 'isEnforced'>
   readonly login: Pick<LoginApi, 'isOff' | 'hasUser'>
   readonly audit: Pick<AuditLog, 'write'>
   readonly quotas: Pick<Quotas, 'written'>
@@ -65,7 +65,7 @@ export class ScheduleOwners {
       })
       return false
     }
-    return owner.address === '' || access.refusal(caller, 'write', 'topic', queue) === null
+    return owner.address === '' || access.authorizationError(caller, 'write', 'topic', queue) === null
   }
 
   /**

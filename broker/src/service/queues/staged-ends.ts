@@ -31,7 +31,7 @@ export class StagedEnds {
     const { producerId, producerEpoch, outcome } = end
     const topicIds = coordinator.activeOf(groupId).stagedJobs.topicIds(groupId, producerId, producerEpoch)
     if (topicIds.length === 0) {
-      await this.#forget(groupId, end)
+      await this.#removeStaged(groupId, end)
       return
     }
     const opened = await Promise.all(
@@ -43,7 +43,7 @@ export class StagedEnds {
     const steps = [this.#abort(groupId, opened, aborted)]
     if (isCommit) for (const queue of opened) steps.push(queue.endStaged(producerId, producerEpoch, 'commit'))
     await Promise.all(steps)
-    if (isCommit) await this.#forget(groupId, end)
+    if (isCommit) await this.#removeStaged(groupId, end)
   }
 
   /**
@@ -52,11 +52,11 @@ export class StagedEnds {
    */
   async #abort(groupId: string, opened: readonly Queue[], aborted: Omit<End, 'outcome'>): Promise<void> {
     const { producerId, producerEpoch } = aborted
-    const forgotten = this.#forget(groupId, { ...aborted, outcome: 'abort' })
+    const forgotten = this.#removeStaged(groupId, { ...aborted, outcome: 'abort' })
     await Promise.all([forgotten, ...opened.map((queue) => queue.endStaged(producerId, producerEpoch, 'abort'))])
   }
 
-  async #forget(groupId: string, { producerId, producerEpoch, outcome }: End): Promise<void> {
+  async #removeStaged(groupId: string, { producerId, producerEpoch, outcome }: End): Promise<void> {
     await this.#options.coordinator.run(groupId, (shard, nowMs) => {
       return shard.offsets.endStaged(groupId, producerId, producerEpoch, outcome, nowMs)
     })

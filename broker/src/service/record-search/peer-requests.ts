@@ -6,7 +6,7 @@ import { type BodyCodec, jsonBody, type PeerRequestType } from '../../peer/peer-
 import { decodeRecords, encodeRecords, type PlainRecord } from '../plain-records/record-messages.ts'
 import type { ActivityQuery, PartitionActivity } from './activity.ts'
 import type { PartitionQuery } from './partition-search.ts'
-import type { RecordAddress, RecordDetails } from './record-facts.ts'
+import type { RecordAddress, RecordDetails } from './record-details.ts'
 import type { ScanResult } from './search-progress.ts'
 
 const nullable = <Value>(type: v.Type<Value>): v.Type<Value | null> => v.union(type, v.null())

@@ -11,7 +11,7 @@ import { type ActivityQuery, type PartitionActivity, partitionActivity } from '.
 import { LeaderQueries, type LeaderQueriesOptions } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
 import { DESCRIBE_RECORD, PARTITION_ACTIVITY, SEARCH_PARTITION } from './peer-requests.ts'
-import { describeRecord, type RecordAddress, type RecordDetails } from './record-facts.ts'
+import { describeRecord, type RecordAddress, type RecordDetails } from './record-details.ts'
 import { countsOf, type TopicActivity, timesBetween } from './topic-activity.ts'
 import { type SearchRequest, type SearchResponse, TopicSearch } from './topic-search.ts'
 

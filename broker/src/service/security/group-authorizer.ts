@@ -70,7 +70,7 @@ export class GroupAuthorizer {
     const refusals = new Map<string, StratalogError | null>()
     for (const each of named) {
       const key = each.topicId.length > 0 ? hexOf(each.topicId) : `name ${each.topic}`
-      const refusal = refusals.has(key) ? refusals.get(key)! : this.#refusal(context, operation, each)
+      const refusal = refusals.has(key) ? refusals.get(key)! : this.#authorizationError(context, operation, each)
       refusals.set(key, refusal)
       if (refusal !== null) refused.set(each, refusal)
     }
@@ -81,7 +81,7 @@ export class GroupAuthorizer {
   readRefusal(context: RequestContext, topicId: string): StratalogError | null {
     const { access, coordinator } = this.#options
     const name = coordinator.topics.byId.get(topicId)?.name
-    return name === undefined ? null : access.refusal(context, 'read', 'topic', name)
+    return name === undefined ? null : access.authorizationError(context, 'read', 'topic', name)
   }
 
   /** Whether the caller may see the topic. True for a deleted topic, which has no name to hide. */
@@ -109,9 +109,13 @@ export class GroupAuthorizer {
     for (const { topic } of topics) this.#options.access.assert(context, 'read', 'topic', topic)
   }
 
-  #refusal(context: RequestContext, operation: 'read' | 'describe', named: TopicName): StratalogError | null {
+  #authorizationError(
+    context: RequestContext,
+    operation: 'read' | 'describe',
+    named: TopicName,
+  ): StratalogError | null {
     const { access, coordinator } = this.#options
-    if (named.topicId.length === 0) return access.refusal(context, operation, 'topic', named.topic)
+    if (named.topicId.length === 0) return access.authorizationError(context, operation, 'topic', named.topic)
     const topic = findTopic(coordinator.topics, named)
     return topic instanceof StratalogError ? null : refusalById(access, context, operation, topic)
   }

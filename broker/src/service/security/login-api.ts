@@ -191,8 +191,8 @@ export class LoginApi {
     this.#tokens?.close()
   }
 
-  #newSession(facts: ConstructorParameters<typeof Session>[0]): Session {
-    return new Session(facts, this.#passwords, this.#options.clock)
+  #newSession(properties: ConstructorParameters<typeof Session>[0]): Session {
+    return new Session(properties, this.#passwords, this.#options.clock)
   }
 }
 

@@ -34,13 +34,13 @@ export class Session {
   /** The version of the credentials against which the user's credential was last checked. */
   #checkedVersion: object | null = null
 
-  constructor(facts: SessionProperties, passwords: UserPasswords, clock: Pick<Clock, 'nowMs'>) {
-    this.principal = facts.principal
-    this.mechanism = facts.mechanism
-    this.endsAtMs = facts.endsAtMs
-    this.credential = facts.credential
-    this.#isLoggedOut = facts.isLoggedOut ?? null
-    this.#properties = facts
+  constructor(properties: SessionProperties, passwords: UserPasswords, clock: Pick<Clock, 'nowMs'>) {
+    this.principal = properties.principal
+    this.mechanism = properties.mechanism
+    this.endsAtMs = properties.endsAtMs
+    this.credential = properties.credential
+    this.#isLoggedOut = properties.isLoggedOut ?? null
+    this.#properties = properties
     this.#passwords = passwords
     this.#clock = clock
   }

@@ -20,13 +20,13 @@ test('a topic is authorized once, and again after an ACL change', () => {
   const { acls, rights } = open()
   acls.allow('read', 'orders')
   for (let i = 0; i < 3; i++) {
-    assert.equal(rights.refusal('payments')?.code, 'TOPIC_AUTHORIZATION_FAILED')
-    assert.equal(rights.refusal('orders'), null)
+    assert.equal(rights.authorizationError('payments')?.code, 'TOPIC_AUTHORIZATION_FAILED')
+    assert.equal(rights.authorizationError('orders'), null)
   }
   assert.equal(acls.denialCount, 1)
   acls.allow('read', 'payments')
-  assert.equal(rights.refusal('payments'), null)
-  assert.equal(rights.refusal('orders')?.code, 'TOPIC_AUTHORIZATION_FAILED')
+  assert.equal(rights.authorizationError('payments'), null)
+  assert.equal(rights.authorizationError('orders')?.code, 'TOPIC_AUTHORIZATION_FAILED')
 })
 
 test('results are in query order, including those of denied topics', async () => {

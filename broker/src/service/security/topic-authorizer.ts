@@ -31,7 +31,7 @@ export class TopicAuthorizer {
   }
 
   /** Returns an error if the caller is not authorized; otherwise null. */
-  refusal(topic: string): StratalogError | null {
+  authorizationError(topic: string): StratalogError | null {
     const access = this.#access
     if (!access.isEnabled) return null
     const { version } = access
@@ -40,15 +40,15 @@ export class TopicAuthorizer {
       this.#version = version
     } else if (topic === this.#lastTopic) return this.#lastRefusal
     this.#refusals ??= new Map()
-    let refusal = this.#refusals.get(topic)
-    if (refusal === undefined) {
-      refusal = access.refusal(this.#context, this.#operation, 'topic', topic)
+    let authorizationError = this.#refusals.get(topic)
+    if (authorizationError === undefined) {
+      authorizationError = access.authorizationError(this.#context, this.#operation, 'topic', topic)
       if (this.#refusals.size >= TOPICS_MAX) this.#refusals.clear()
-      this.#refusals.set(topic, refusal)
+      this.#refusals.set(topic, authorizationError)
     }
     this.#lastTopic = topic
-    this.#lastRefusal = refusal
-    return refusal
+    this.#lastRefusal = authorizationError
+    return authorizationError
   }
 
   /**
@@ -56,7 +56,7 @@ export class TopicAuthorizer {
    * revoked.
    */
   interruption(queries: readonly TopicQuery[]): Interruption {
-    return interruptionOf(this.#context, () => queries.some(({ topic }) => this.refusal(topic) !== null))
+    return interruptionOf(this.#context, () => queries.some(({ topic }) => this.authorizationError(topic) !== null))
   }
 
   /**
@@ -73,7 +73,7 @@ export class TopicAuthorizer {
     refuse: (query: Query, error: StratalogError) => Result,
   ): Promise<readonly Result[]> {
     if (!this.#access.isEnabled) return await serve(queries, false, this.interruption([]))
-    const refusals = queries.map(({ topic }) => this.refusal(topic))
+    const refusals = queries.map(({ topic }) => this.authorizationError(topic))
     const allowed = queries.filter((_, index) => refusals[index] === null)
     const isPart = allowed.length < queries.length
     const results = (
@@ -83,7 +83,7 @@ export class TopicAuthorizer {
       const before = refusals[index]!
       if (before !== null) return refuse(query, before)
       const result = results.next().value!
-      const since = this.refusal(query.topic)
+      const since = this.authorizationError(query.topic)
       return since === null ? result : refuse(query, since)
     })
   }

@@ -113,7 +113,7 @@ export class ShareApi {
     access.assert(context, 'describe', 'group', groupId)
     const refused = new Map<string, StratalogError>()
     for (const name of names ?? []) {
-      const refusal = access.refusal(context, 'describe', 'topic', name)
+      const refusal = access.authorizationError(context, 'describe', 'topic', name)
       if (refusal !== null) refused.set(name, refusal)
     }
     const wanted = names?.filter((name) => !refused.has(name)) ?? null
@@ -161,7 +161,7 @@ export class ShareApi {
   ): Promise<readonly OffsetChange[]> {
     const { access, groups, host } = this.#options
     access.assert(context, operation, 'group', groupId)
-    const refusals = topics.map(({ name }) => access.refusal(context, 'read', 'topic', name))
+    const refusals = topics.map(({ name }) => access.authorizationError(context, 'read', 'topic', name))
     if (topics.length === 0 || refusals.includes(null)) {
       await groups.withCoordinator(context, groupId, host.assertInactive(groupId, operation === 'delete'))
     }

@@ -297,7 +297,7 @@ export class TopicApi {
         names.length === 0
           ? all().map(describe)
           : names.map((name) => {
-              const refusal = authorizer.refusal(name)
+              const refusal = authorizer.authorizationError(name)
               return refusal === null ? describe(name) : unknownTopic(name, refusal)
             }),
       brokers: addresses.endpoints(context),
@@ -394,9 +394,9 @@ export class TopicApi {
   /** Reveals that a topic does not exist only to a caller with Describe on it. */
   async #assertDeletable(context: RequestContext, name: string): Promise<void> {
     const { access, lookup } = this.#options
-    const refusal = access.refusal(context, 'delete', 'topic', name)
+    const refusal = access.authorizationError(context, 'delete', 'topic', name)
     if (!access.allows(context, 'describe', 'topic', name)) {
-      throw refusal ?? access.refusal(context, 'describe', 'topic', name)!
+      throw refusal ?? access.authorizationError(context, 'describe', 'topic', name)!
     }
     if (refusal === null) return
     await lookup.topic(name)

@@ -120,7 +120,7 @@ export class TopicLocator {
   ): Promise<(LocatedTopic | StratalogError)[]> {
     const { access, lookup, createsTopics, cluster } = this.#options
     const refusals = references.map((reference) =>
-      'name' in reference ? access.refusal(context, 'describe', 'topic', reference.name) : null,
+      'name' in reference ? access.authorizationError(context, 'describe', 'topic', reference.name) : null,
     )
     const allowed = references.filter((_, index) => refusals[index] === null)
     if (allowed.some((reference) => this.#topic(reference) instanceof StratalogError)) await lookup.catchUp()

@@ -47,7 +47,7 @@ export function refusalById(
 ): StratalogError | null {
   // Nothing is audited here for an allowed request. It is authorized again by name, where `rights=log` records it.
   if (access.allows(context, operation, 'topic', name)) return null
-  access.refusal(context, operation, 'topic', name)
+  access.authorizationError(context, operation, 'topic', name)
   const text = `${principalText(context.principal)} has no right to ${operation} the topic with id ${topicId}`
   return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text)
 }

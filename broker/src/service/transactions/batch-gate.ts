@@ -85,8 +85,8 @@ export class BatchGate {
     const { access, image, joins } = this.#options
     if (isInternalTopic(topic)) return internalTopicError(topic)
     const refusal =
-      access.refusal(context, 'write', 'transactional-id', transactionalId) ??
-      access.refusal(context, 'write', 'topic', topic)
+      access.authorizationError(context, 'write', 'transactional-id', transactionalId) ??
+      access.authorizationError(context, 'write', 'topic', topic)
     if (refusal !== null) return refusal
     const found = findTopic(image(), topic)
     if (isStratalogError(found)) return found

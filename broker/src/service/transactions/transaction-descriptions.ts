@@ -72,7 +72,7 @@ export class TransactionDescriptions {
    */
   openAt(context: RequestContext, topic: string, partition: number): readonly OpenTransaction[] | StratalogError {
     const { registry, access } = this.#options
-    const refusal = access.refusal(context, 'read', 'topic', topic)
+    const refusal = access.authorizationError(context, 'read', 'topic', topic)
     if (refusal !== null) return refusal
     const replica = registry.get(topic, partition)
     if (isStratalogError(replica)) return replica

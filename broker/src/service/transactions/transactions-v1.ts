@@ -107,7 +107,7 @@ export class TransactionsV1 {
     partition: number,
   ): Promise<Participant | StratalogError> {
     const { access, lookup } = this.#options
-    const refusal = access.refusal(context, 'write', 'topic', topic)
+    const refusal = access.authorizationError(context, 'write', 'topic', topic)
     if (refusal !== null) return refusal
     if (isInternalTopic(topic)) return internalTopicError(topic)
     const found = await resultOrError(() => lookup.partition(topic, partition))

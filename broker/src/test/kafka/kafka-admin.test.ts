@@ -1,7 +1,6 @@
 /** Kafka's administrative requests to a cluster of three, each sent to a broker that has to ask others. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setTimeout as pause } from 'node:timers/promises'
 import {
   AlterPartitionReassignments,
   CreatePartitions,
@@ -14,20 +13,12 @@ import {
   Metadata,
   type MetadataResponse,
 } from '@stratalog/kafka'
+import { until } from '@stratalog/test-support'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import type { TestBroker } from '../../testing/test-broker.ts'
 import { startTestCluster } from '../../testing/test-cluster.ts'
 
 const WAIT_MS = 20_000
-const CHECK_MS = 50
-
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = Date.now() + WAIT_MS
-  while (!(await isSo())) {
-    assert.ok(Date.now() < deadlineMs, what)
-    await pause(CHECK_MS)
-  }
-}
 
 test('three brokers create, place and move topics for Kafka clients, and outlive one of them', async () => {
   const { brokers } = await startTestCluster()
@@ -63,7 +54,7 @@ test('three brokers create, place and move topics for Kafka clients, and outlive
 
     await movesTo(first, [1, 2])
     const elect = { electionType: 0, topicPartitions: [{ topic: 'placed', partitions: [0] }], timeoutMs: WAIT_MS }
-    await until('the preferred leader does not lead', async () => {
+    await until(async () => {
       const { replicaElectionResults } = await second.call(ElectLeaders, 2, elect)
       return replicaElectionResults[0]!.partitionResult[0]!.errorCode === KAFKA_ERRORS.ELECTION_NOT_NEEDED
     })
@@ -80,7 +71,7 @@ async function movesTo(client: KafkaWireClient, replicas: readonly number[]): Pr
   const partitions = [{ partitionIndex: 0, replicas }]
   const { responses } = await client.call(AlterPartitionReassignments, 1, { topics: [{ name: 'placed', partitions }] })
   assert.equal(responses[0]!.partitions[0]!.errorMessage, null)
-  await until('the partition is still being moved', async () => {
+  await until(async () => {
     const { topics } = await client.call(ListPartitionReassignments, 0, { topics: null })
     for (const moving of topics) {
       assert.deepEqual(moving.partitions, [
@@ -103,13 +94,13 @@ async function outlivesTheLeader(
     const { topics } = await clients[0]!.call(Metadata, 13, { topics: [{ name }], allowAutoTopicCreation: true })
     return topics[0]!
   }
-  await until('the new topic has no leader', async () => ((await ask()).partitions[0]?.leaderId ?? -1) !== -1)
+  await until(async () => ((await ask()).partitions[0]?.leaderId ?? -1) !== -1)
   const { leaderId, leaderEpoch, replicaNodes } = (await ask()).partitions[0]!
   assert.deepEqual(replicaNodes.toSorted(), [1, 2, 3])
   await brokers[leaderId - 1]!.stop()
   const rest = clients.filter((_, index) => index !== leaderId - 1)
   for (const client of rest) {
-    await until('no other broker leads', async () => {
+    await until(async () => {
       const answer = await client.call(Metadata, 13, { topics: [{ name }], allowAutoTopicCreation: false })
       const partition = answer.topics[0]!.partitions[0]!
       assert.ok(partition.leaderEpoch >= leaderEpoch, 'a leader epoch went back')
@@ -118,7 +109,7 @@ async function outlivesTheLeader(
       return isLedByAnother && partition.offlineReplicas[0] === leaderId && answer.brokers.length === 2
     })
   }
-  await until('the lost replica still counts as in sync', async () => {
+  await until(async () => {
     const { topics } = await rest[0]!.call(DescribeTopicPartitions, 0, { topics: [{ name }], cursor: null })
     return topics[0]!.partitions[0]!.isrNodes.length === 2
   })

@@ -44,7 +44,7 @@ export class CutPeers implements PeerNetwork {
     this.#listener = listener
     const filtered: PeerListener = {
       mayReplicate: (peer) => listener.mayReplicate(peer),
-      refusal: (peer) => listener.refusal(peer),
+      rejectionOf: (peer) => listener.rejectionOf(peer),
       onMessage: (message) => {
         if (!this.#isCut(brokerOfNode(message.from))) listener.onMessage(message)
       },

@@ -32,7 +32,7 @@ export class RecordingPeerListener implements PeerListener {
     return this.mayReplicateNow && this.knows(peer)
   }
 
-  refusal(peer: PeerIdentity): Rejection | null {
+  rejectionOf(peer: PeerIdentity): Rejection | null {
     const reason = this.refuse(peer)
     return reason === null ? null : { reason, code: 'BROKER_NOT_AVAILABLE' }
   }

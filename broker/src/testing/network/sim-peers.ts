@@ -178,11 +178,11 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       own: them,
       brokerId: null,
       certificate: null,
-      refusal: (peer) => theirs.refusal(peer),
+      refusal: (peer) => theirs.rejectionOf(peer),
     })
     if (refused !== null) return { ...refused, reason: `rejected by the peer: ${refused.reason}` }
     const refusal = (peer: PeerIdentity): Rejection | null =>
-      brokerId === null ? ours.refusal(peer) : rejectionOfDialled(ours, peer)
+      brokerId === null ? ours.rejectionOf(peer) : rejectionOfDialled(ours, peer)
     const rejection = rejectionOf(hello(them), { own: us, brokerId, certificate: null, refusal })
     return rejection === null ? null : asLocalRejection(rejection)
   }

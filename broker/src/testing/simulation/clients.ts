@@ -38,7 +38,7 @@ export class Clients implements ClientHost {
   readonly link: ClientLink
   readonly consumers: SimConsumer[] = []
   /** For each producer, one {@link PartitionProducer} per partition. */
-  readonly lanes: PartitionProducer[][] = []
+  readonly partitionProducers: PartitionProducer[][] = []
   readonly #transactions: SimTransactions[] = []
   readonly #cluster: SimCluster
   readonly #random: Random
@@ -70,7 +70,7 @@ export class Clients implements ClientHost {
 
   /** Number of batches that are not acknowledged yet. */
   get pendingCount(): number {
-    return this.lanes.flat().reduce((sum, lane) => sum + lane.pendingCount, 0)
+    return this.partitionProducers.flat().reduce((sum, partitionProducer) => sum + partitionProducer.pendingCount, 0)
   }
 
   /** Number of transactions that the clients have begun and not yet finished. */
@@ -108,14 +108,15 @@ export class Clients implements ClientHost {
       this.#partitions.push(added)
       this.consumers.push(new SimConsumer(this, added, number))
       for (const [index, producerId] of this.#producerIds.entries()) {
-        this.lanes[index]!.push(new PartitionProducer(this, added, producerId))
+        this.partitionProducers[index]!.push(new PartitionProducer(this, added, producerId))
       }
     }
   }
 
   /** Writes one batch to each partition, to test that all partitions accept writes. */
   probe(): void {
-    for (const lane of this.lanes[0] ?? []) lane.produce(1, this.#cluster.options.valueBytesMax)
+    for (const partitionProducer of this.partitionProducers[0] ?? [])
+      partitionProducer.produce(1, this.#cluster.options.valueBytesMax)
   }
 
   record(partition: ClientPartition, event: ClientEvent): void {
@@ -170,15 +171,15 @@ export class Clients implements ClientHost {
 
   #runProducer(producerId: number): void {
     this.#producerIds.push(producerId)
-    const lanes = this.#partitions.map((partition) => new PartitionProducer(this, partition, producerId))
-    this.lanes.push(lanes)
+    const partitionProducers = this.#partitions.map((partition) => new PartitionProducer(this, partition, producerId))
+    this.partitionProducers.push(partitionProducers)
     const { produceEveryMs, recordsMax, valueBytesMax } = this.#cluster.options
     const next = (): void => {
       this.world.after(this.#random.between(1, 2 * produceEveryMs), () => {
         if (!this.#producing) return
-        const used = lanes.filter(({ partition }) => !partition.isIdle)
-        const lane = used[this.#random.below(used.length)]
-        lane?.produce(this.#random.between(1, recordsMax), this.#random.between(24, valueBytesMax))
+        const used = partitionProducers.filter(({ partition }) => !partition.isIdle)
+        const partitionProducer = used[this.#random.below(used.length)]
+        partitionProducer?.produce(this.#random.between(1, recordsMax), this.#random.between(24, valueBytesMax))
         next()
       })
     }
@@ -209,9 +210,13 @@ export class Clients implements ClientHost {
     const random = this.#idleRandom
     this.world.after(random.between(1, 2 * IDLE_WRITE_EVERY_MS), () => {
       if (!this.#producing) return
-      const lanes = this.lanes.length === 0 ? [] : random.pick(this.lanes).filter(({ partition }) => partition.isIdle)
-      const count = Math.ceil(lanes.length * random.pick([0, 0.05, 0.3, 1])) || 1
-      for (const lane of random.shuffled(lanes).slice(0, count)) lane.produce(1, this.#cluster.options.valueBytesMax)
+      const partitionProducers =
+        this.partitionProducers.length === 0
+          ? []
+          : random.pick(this.partitionProducers).filter(({ partition }) => partition.isIdle)
+      const count = Math.ceil(partitionProducers.length * random.pick([0, 0.05, 0.3, 1])) || 1
+      for (const partitionProducer of random.shuffled(partitionProducers).slice(0, count))
+        partitionProducer.produce(1, this.#cluster.options.valueBytesMax)
       this.#writeIdle()
     })
   }

@@ -166,7 +166,7 @@ class ProcessPeers implements PeerNetwork {
         if (!isAllowed) world.note(this.#broker.id, () => `rejects messages from ${JSON.stringify(peer)}`)
         return isAllowed
       },
-      refusal: (peer) => listener.refusal(peer),
+      rejectionOf: (peer) => listener.rejectionOf(peer),
       onMessage: (message) =>
         process.enter(() => {
           world.hash.add(message.from ^ (message.term << 8) ^ (message.type.length << 24))

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { type Consumer, createConsumer, type GroupSubscription, type SubscribeOptions } from '../../index.ts'
-import { GroupWorld, range, until } from './group-world.ts'
+import { GroupWorld, range } from './group-world.ts'
 
 const COUNT = 3
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createClient } from '@stratalog/client'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { createConsumer } from '../../index.ts'
-import { GroupWorld, range, until } from './group-world.ts'
+import { GroupWorld, range } from './group-world.ts'
 
 const DEFAULT_CLOSE_MS = 30_000
 

@@ -11,17 +11,6 @@ import {
   type SubscribeOptions,
 } from '../../index.ts'
 
-const DEADLINE_MS = 60_000
-
-/** Waits until a condition holds. */
-export async function until(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const deadlineMs = performance.now() + DEADLINE_MS
-  while (!(await condition())) {
-    assert.ok(performance.now() < deadlineMs, `did not come to pass: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}
-
 /** Numbers from `from` up to `to` (exclusive). */
 export function range(from: number, to: number): number[] {
   return Array.from({ length: to - from }, (_, index) => from + index)

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import type { ConsumerRecord } from '../../index.ts'
-import { GroupWorld, range, type TestMember, until } from './group-world.ts'
+import { GroupWorld, range, type TestMember } from './group-world.ts'
 
 const INTERVAL_MS = NEVER_MS
 const SESSION_MS = 2 * NEVER_MS

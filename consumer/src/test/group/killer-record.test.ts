@@ -5,8 +5,9 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { it } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { until } from '@stratalog/test-support'
 import { DEAD_LETTER_HEADERS } from '../../index.ts'
-import { GroupWorld, range, until } from './group-world.ts'
+import { GroupWorld, range } from './group-world.ts'
 
 const MEMBER = fileURLToPath(new URL('killer-member.ts', import.meta.url))
 

@@ -1,6 +1,7 @@
 /** Exiting and restarting a loop in every way: no record is skipped, and no processed record is redelivered. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
+import { until } from '@stratalog/test-support'
 import {
   type ConsumerRecord,
   createConsumer,
@@ -8,7 +9,7 @@ import {
   type IterationOptions,
   type Subscription,
 } from '../../index.ts'
-import { GroupWorld, range, until } from './group-world.ts'
+import { GroupWorld, range } from './group-world.ts'
 
 type AnySubscription = GroupSubscription | Subscription
 /** Sees each record; false = the loop is to be left. */

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { GroupsService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { type ConsumerRecord, createConsumer } from '../../index.ts'
-import { GroupWorld, range, until } from './group-world.ts'
+import { GroupWorld, range } from './group-world.ts'
 
 async function take(records: AsyncIterable<ConsumerRecord>, count: number): Promise<number[]> {
   const values: number[] = []

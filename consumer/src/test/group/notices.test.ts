@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { createClient, type Logger } from '@stratalog/client'
+import { until } from '@stratalog/test-support'
 import { createConsumer } from '../../index.ts'
-import { GroupWorld, until } from './group-world.ts'
+import { GroupWorld } from './group-world.ts'
 
 /** A logger that keeps its lines from `info` up. */
 function keptLines(): { readonly lines: string[]; readonly logger: Logger } {

@@ -1,8 +1,9 @@
 /** Records whose handler throws: policies chosen by a function, non-retriable errors, and dead-letter topics. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
+import { until } from '@stratalog/test-support'
 import type { ConsumerRecord, ErrorPolicy, PoisonedEvent } from '../../index.ts'
-import { GroupWorld, type TestMember, until } from './group-world.ts'
+import { GroupWorld, type TestMember } from './group-world.ts'
 
 const QUICK = { attempts: 3, initialBackoffMs: 1, maxBackoffMs: 1 }
 

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { GroupWorld, range, until } from './group-world.ts'
+import { until } from '@stratalog/test-support'
+import { GroupWorld, range } from './group-world.ts'
 
 test('a group resumes at the end of a topic that was emptied while it was away', async () => {
   await using world = new GroupWorld(await startTestBroker({ settings: { 'retention.check.ms': 100 } }))

@@ -4,8 +4,9 @@ import { tracingChannel } from 'node:diagnostics_channel'
 import { describe, it } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { GroupsService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { type ConsumerRecord, DEAD_LETTER_HEADERS, type HandlerStalledEvent, type PoisonedEvent } from '../../index.ts'
-import { GroupWorld, range, until } from './group-world.ts'
+import { GroupWorld, range } from './group-world.ts'
 
 /** Resolves when `open` is called. */
 class Gate {

@@ -4,8 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
+import { until } from '@stratalog/test-support'
 import { type ConsumerRecord, createConsumer } from '../../index.ts'
-import { GroupWorld, range, type TestMember, until } from './group-world.ts'
+import { GroupWorld, range, type TestMember } from './group-world.ts'
 
 const PARTITION_COUNT = 4
 

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { tracingChannel } from 'node:diagnostics_channel'
 import { it } from 'node:test'
+import { until } from '@stratalog/test-support'
 import type { BatchTrace, ProcessTrace } from '../../index.ts'
-import { GroupWorld, until } from './group-world.ts'
+import { GroupWorld } from './group-world.ts'
 
 it('reports each attempt with record and headers, and runs the handler in the subscriber’s context', async () => {
   await using world = await GroupWorld.start(1)

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
+import { until } from '@stratalog/test-support'
 import type { HandlerStalledEvent } from '../../index.ts'
-import { GroupWorld, until } from './group-world.ts'
+import { GroupWorld } from './group-world.ts'
 
 const TIMEOUT = { timeout: 120_000 }
 const LEAVING = { maxProcessingTimeMs: 200, onStalled: 'leave' } as const

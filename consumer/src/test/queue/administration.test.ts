@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { QueueAdminService, QueuesService, StratalogError } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue } from '../../index.ts'
-import { range, until } from '../group/group-world.ts'
+import { range } from '../group/group-world.ts'
 import { BOUNDED, collect, finish, intercept, QueueWorld } from './queue-world.ts'
 
 const world = new QueueWorld()

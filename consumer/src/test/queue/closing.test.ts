@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withResolvers } from '@stratalog/proto'
-import { NEVER_MS } from '@stratalog/test-support'
+import { NEVER_MS, until } from '@stratalog/test-support'
 import { createQueue, type Job } from '../../index.ts'
-import { until } from '../group/group-world.ts'
 import { BOUNDED, collect, finish, QueueWorld } from './queue-world.ts'
 
 const world = new QueueWorld()

@@ -5,8 +5,9 @@ import { tracingChannel } from 'node:diagnostics_channel'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createProducer, type SendTrace } from '@stratalog/producer'
+import { until } from '@stratalog/test-support'
 import { createQueue, type Job, type JobTrace } from '../../index.ts'
-import { numbersIn, range, until } from '../group/group-world.ts'
+import { numbersIn, range } from '../group/group-world.ts'
 import { BOUNDED, QueueWorld, untilAborted } from './queue-world.ts'
 
 const world = new QueueWorld()

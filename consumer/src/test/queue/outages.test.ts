@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { QueuesService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue, type QueueCallOptions } from '../../index.ts'
-import { until } from '../group/group-world.ts'
 import { BOUNDED, collect, finish, intercept, loseNextResponse, QueueWorld } from './queue-world.ts'
 
 const world = new QueueWorld()

@@ -1,8 +1,9 @@
 /** A queue object whose topic does not exist yet, differs from its options, or changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { until } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
-import { range, until } from '../group/group-world.ts'
+import { range } from '../group/group-world.ts'
 import { BOUNDED, collect, finish, QueueWorld } from './queue-world.ts'
 
 const world = new QueueWorld()

@@ -5,9 +5,9 @@ import { startTestCluster, type TestCluster } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { QueuesService, TransactionsService } from '@stratalog/proto'
-import { testRandom } from '@stratalog/test-support'
+import { testRandom, until } from '@stratalog/test-support'
 import { createQueue, type Queue } from '../../index.ts'
-import { numbersIn, range, until } from '../group/group-world.ts'
+import { numbersIn, range } from '../group/group-world.ts'
 
 const random = testRandom('transactions')
 

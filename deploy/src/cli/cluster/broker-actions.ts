@@ -55,7 +55,7 @@ export async function decommissionBroker(
   if (!cancel && !validateOnly) {
     const warning = `This moves all replicas off broker ${brokerId} and removes it from the cluster permanently.`
     await confirm(
-      { warning, name: String(brokerId), refusal: `broker ${brokerId} was not decommissioned` },
+      { warning, name: String(brokerId), declinedMessage: `broker ${brokerId} was not decommissioned` },
       yes === true,
     )
   }

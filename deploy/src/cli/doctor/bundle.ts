@@ -20,10 +20,10 @@ export interface BundleContents {
 export async function writeBundle(
   path: string,
   admin: AdminClient,
-  facts: BundleContents,
+  contents: BundleContents,
   nowMs: number,
 ): Promise<void> {
-  const { cluster, seen, findings } = facts
+  const { cluster, seen, findings } = contents
   const directory = `stratalog-${new Date(nowMs).toISOString().replace(/[:.]/g, '-')}`
   const file = (name: string, data: unknown): ArchivedFile => {
     return { name: `${directory}/${name}.json`, content: `${JSON.stringify(data, null, 2)}\n` }

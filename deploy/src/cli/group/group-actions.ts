@@ -89,7 +89,7 @@ export async function deleteOffsets(
     const offsets = await committedOffsets(admin, groupId, selections, options.topic)
     const partitionsText = formatTopicPartitions(offsets)
     const warning = `This deletes the committed offsets of group ${groupId} for ${partitionsText}.`
-    await confirm({ warning, name: groupId, refusal: 'no offsets were deleted' }, options.yes === true)
+    await confirm({ warning, name: groupId, declinedMessage: 'no offsets were deleted' }, options.yes === true)
     const outcomes = await admin.deleteOffsets(groupId, byTopic(offsets))
     const failed = outcomes.find(({ error }) => error !== null)
     if (failed?.error) throw failed.error
@@ -100,7 +100,7 @@ export async function deleteOffsets(
 
 export async function deleteGroup(groupId: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
   const warning = `This deletes group ${groupId} and its committed offsets.`
-  await confirm({ warning, name: groupId, refusal: `group ${groupId} was not deleted` }, options.yes === true)
+  await confirm({ warning, name: groupId, declinedMessage: `group ${groupId} was not deleted` }, options.yes === true)
   await withClient(options, ({ admin }) => withGroupSuggestion(admin, groupId, () => admin.deleteGroup(groupId)))
   printDone(`deleted group ${groupId}`, { deleted: true, groupId }, options.output)
 }

@@ -49,7 +49,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
       return
     }
     const warning = `This moves ${counted(moves.length, 'offset')} of group ${groupId}${seekTimeText(to)}.`
-    await confirm({ warning, name: groupId, refusal: 'nothing was moved' }, options.yes === true)
+    await confirm({ warning, name: groupId, declinedMessage: 'nothing was moved' }, options.yes === true)
     const done = await admin.resetOffsets(groupId, { to, partitions: byTopic(moves) })
     throwIfAnyFailed(done, 'the others were moved')
     // The end of a partition may have grown since the offsets were shown.

@@ -21,7 +21,7 @@ test('a record count maps to the line of the last record, across gaps and inputs
   assert.equal(ledger.positionOf(0), null)
   assert.deepEqual(places(0), lines)
   assert.equal(ledger.recordCount, 6)
-  ledger.forget(4)
+  ledger.releaseBefore(4)
   assert.equal(ledger.size, 3)
   assert.deepEqual(places(3), lines.slice(3))
 })

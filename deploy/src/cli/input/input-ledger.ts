@@ -1,7 +1,7 @@
 /**
  * Maps record numbers to input lines, so that an interrupted `produce` can report where to resume.
  *
- * Memory: one entry for each range of consecutive lines. A skipped line starts a new range; `forget` frees old ones.
+ * Memory: one entry for each range of consecutive lines. A skipped line starts a new range; `releaseBefore` frees old ones.
  */
 
 export interface InputPosition {
@@ -50,7 +50,7 @@ export class InputLedger {
   }
 
   /** Frees the ranges before record number `recordCount`: `positionOf` will not be called for them again. */
-  forget(recordCount: number): void {
+  releaseBefore(recordCount: number): void {
     const kept = this.#ranges.findLastIndex((each) => each.recordNumber < recordCount)
     if (kept > 0) this.#ranges = this.#ranges.slice(kept)
   }

@@ -91,7 +91,7 @@ async function confirmNarrowing(queue: Queue<Buffer>, options: BindingOptions): 
   const waiting = `${subjectOf(queue, options)} has ${counted(ready + delayed, 'waiting job')}`
   const warning = `${waiting}; those that do not match the new bindings will be skipped permanently.`
   const refusal = `the bindings were not changed: ${waiting}, and would skip those that do not match`
-  await confirm({ warning, name: options.group ?? queue.name, refusal }, options.yes === true)
+  await confirm({ warning, name: options.group ?? queue.name, declinedMessage: refusal }, options.yes === true)
 }
 
 /** Builds one binding for each key pattern, all with the same headers. */

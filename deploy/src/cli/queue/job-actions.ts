@@ -55,7 +55,7 @@ export async function removeJobs(
 export async function purgeQueue(name: string, options: QueueOptions & { readonly yes?: true }): Promise<void> {
   const warning = `All jobs of ${name} will be removed, including those that workers hold.`
   await withExistingQueue(name, options, async (queue) => {
-    await confirm({ warning, name, refusal: 'no job was removed' }, options.yes === true)
+    await confirm({ warning, name, declinedMessage: 'no job was removed' }, options.yes === true)
     await queue.purge()
   })
   printDone(`${name} is empty`, { queue: name }, options.output)

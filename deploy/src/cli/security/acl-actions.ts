@@ -53,7 +53,7 @@ export async function removeAcls(options: ClusterOptions & FilterOptions & { rea
     }
     const count = counted(acls.length, 'ACL')
     const warning = `${renderTable(COLUMNS, acls)}This removes ${count}.`
-    await confirm({ warning, name: 'remove', refusal: 'no ACL was removed' }, options.yes === true)
+    await confirm({ warning, name: 'remove', declinedMessage: 'no ACL was removed' }, options.yes === true)
     const removed = await admin.security.deleteAcls(acls)
     printDone(`removed ${counted(removed.length, 'ACL')}`, { removed }, options.output)
   })

@@ -57,7 +57,7 @@ export async function revokeCertificates(options: RevokeOptions): Promise<void> 
   const summary = rows.map(({ revokes }) => revokes).join('; ')
   if (!validateOnly) {
     const warning = `This disconnects and refuses ${summary}.`
-    await confirm({ warning, name: 'revoke', refusal: 'nothing was revoked' }, yes === true)
+    await confirm({ warning, name: 'revoke', declinedMessage: 'nothing was revoked' }, yes === true)
   }
   await withClient(options, async ({ admin, metadata }) => {
     // Fetch all broker addresses first. A broker cannot revoke its own certificate, so another one may have to.

@@ -55,7 +55,7 @@ export async function listUsers(options: ClusterOptions): Promise<void> {
 
 export async function removeUser(name: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
   const warning = `${name} will no longer be able to authenticate with a password. Its ACLs are kept.`
-  await confirm({ warning, name, refusal: `user ${name} was not removed` }, options.yes === true)
+  await confirm({ warning, name, declinedMessage: `user ${name} was not removed` }, options.yes === true)
   await withClient(options, ({ admin }) => admin.security.removeUser(name))
   printDone(`removed user ${name}`, { removed: true, name }, options.output)
 }

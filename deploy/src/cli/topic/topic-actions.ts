@@ -109,7 +109,7 @@ export async function addPartitions(
 
 export async function deleteTopic(name: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
   const warning = `This deletes all records of topic ${name}.`
-  await confirm({ warning, name, refusal: `topic ${name} was not deleted` }, options.yes === true)
+  await confirm({ warning, name, declinedMessage: `topic ${name} was not deleted` }, options.yes === true)
   await withClient(options, ({ admin }) => admin.deleteTopic(name))
   printDone(`deleted topic ${name}`, { deleted: true, name }, options.output)
 }
@@ -136,7 +136,7 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
       return
     }
     const warning = `This deletes ${range}; ${left}.`
-    await confirm({ warning, name, refusal: `no records of ${name} were deleted` }, yes === true)
+    await confirm({ warning, name, declinedMessage: `no records of ${name} were deleted` }, yes === true)
     const done = await admin.deleteRecords({ topic, partition, beforeOffset: logStartOffset })
     printDone(
       `deleted ${range}; it begins at ${done.logStartOffset}`,

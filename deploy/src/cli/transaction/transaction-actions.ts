@@ -31,7 +31,7 @@ export async function abortTransaction(
 ): Promise<void> {
   const name = nameOf(transaction)
   const warning = `This discards the records of transaction ${name}.`
-  await confirm({ warning, name, refusal: `transaction ${name} was not aborted` }, options.yes === true)
+  await confirm({ warning, name, declinedMessage: `transaction ${name} was not aborted` }, options.yes === true)
   await withClient(options, ({ admin }) => admin.transactions.abort(transaction))
   const { producerId, producerEpoch } = transaction
   printDone(`transaction ${name} is aborted`, { aborted: true, producerId, producerEpoch }, options.output)

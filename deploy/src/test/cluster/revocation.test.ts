@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type TLSSocket } from 'node:tls'
 import { Broker, loadConfig } from '@stratalog/broker'
+import { until } from '@stratalog/test-support'
 import { freePorts } from '../../cli/cluster/dev-topology.ts'
 import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
@@ -40,10 +41,6 @@ const addressOf = (brokerId: number): string => `127.0.0.1:${brokers.get(brokerI
 async function start(brokerId: number): Promise<void> {
   const flags = { 'data.dir': folder.join(`data-${brokerId}`), 'log.level': 'silent', 'shutdown.grace.ms': 500 }
   brokers.set(brokerId, await Broker.start(loadConfig({ file: `${dir}/broker-${brokerId}/broker.toml`, flags })))
-}
-
-async function until(condition: () => Promise<boolean>, signal: AbortSignal): Promise<void> {
-  while (!(await condition())) await delay(50, null, { signal })
 }
 
 /** Validity times have a resolution of one second. */
@@ -137,7 +134,7 @@ test('a revoked client is refused on open, new and resumed connections, until th
   const unrevoke = ['security', 'unrevoke', '--client', 'alice', '--dir', dir, '--yes']
   assert.match(await succeeds(...unrevoke, '--dry-run'), /would remove/)
   await succeeds(...unrevoke)
-  await until(() => isServed(3, `${dir}/alice`), t.signal)
+  await until(() => isServed(3, `${dir}/alice`))
   assert.match(await succeeds('security', 'revocations'), /no certificate is revoked/)
 })
 
@@ -214,26 +211,26 @@ test('bad input, a lockout and the loss of a quorum are refused', LIMIT, async (
   assert.equal(await succeeds('security', 'revocations'), listing)
 })
 
-test('the active controller can be revoked, and then refuses clients until that is undone', LIMIT, async (t) => {
+test('the active controller can be revoked, and then refuses clients until that is undone', LIMIT, async () => {
   const { controllerId } = JSON.parse(await succeeds('cluster', 'info', '--output', 'json')) as { controllerId: number }
   const isRefusing = async (): Promise<boolean> =>
     /metadata is stale/.test((await run('topic', 'list', '--bootstrap', addressOf(controllerId))).text)
   await succeeds(...revoke('--broker', String(controllerId)))
-  await until(isRefusing, t.signal)
+  await until(isRefusing)
   await succeeds('security', 'unrevoke', '--broker', String(controllerId))
-  await until(async () => !(await isRefusing()) && (await run('cluster', 'health')).status === 0, t.signal)
+  await until(async () => !(await isRefusing()) && (await run('cluster', 'health')).status === 0)
   // Each pair of brokers reconnects after its own backoff, and a revocation counts only reachable brokers.
   for (const seenFrom of [1, 2, 3]) {
-    await until(async () => (await brokerStates(seenFrom)) === 'running running running', t.signal)
+    await until(async () => (await brokerStates(seenFrom)) === 'running running running')
   }
 })
 
-test('a revoked broker is disconnected, and returns with a new certificate', LIMIT, async (t) => {
+test('a revoked broker is disconnected, and returns with a new certificate', LIMIT, async () => {
   await succeeds(...revoke('--broker', '2', '--bootstrap', addressOf(2)))
   for (const seenFrom of [1, 3]) {
-    await until(async () => (await brokerStates(seenFrom)) === 'running unreachable running', t.signal)
+    await until(async () => (await brokerStates(seenFrom)) === 'running unreachable running')
   }
-  await until(async () => (await brokerStates(2)) === 'unreachable running unreachable', t.signal)
+  await until(async () => (await brokerStates(2)) === 'unreachable running unreachable')
   await fails(
     /in use by broker 3, and broker 2 is unreachable/,
     ...revoke('--broker', '3', '--bootstrap', addressOf(1)),
@@ -243,5 +240,5 @@ test('a revoked broker is disconnected, and returns with a new certificate', LIM
   await nextSecond()
   await issue('--broker', `2=${addressOf(2)}`)
   await brokers.get(2)!.reloadCertificates()
-  await until(async () => /^meanwhile/m.test((await run('topic', 'list', '--bootstrap', addressOf(2))).text), t.signal)
+  await until(async () => /^meanwhile/m.test((await run('topic', 'list', '--bootstrap', addressOf(2))).text))
 })

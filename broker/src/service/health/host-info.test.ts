@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { DescribedSetting } from '../../config/described-setting.ts'
-import { readHostInfo, shownSettings } from './host-facts.ts'
+import { readHostInfo, shownSettings } from './host-info.ts'
 
 function setting(name: string, value: string | null, source: DescribedSetting['source'] = 'broker'): DescribedSetting {
   return { name, value, source, isReadOnly: true, type: 'string', documentation: '', origins: [] }
