@@ -61,10 +61,10 @@ export interface TakenBatch {
   readonly generation: number
 }
 
-/** A record or batch at which a loop exited, and which must be redelivered. */
+/** A record or batch that must be redelivered, because the application's loop exited without processing it. */
 export interface ReturnedItem {
   readonly item: unknown
-  /** Must be called if the item has no deliverable record. */
+  /** Finishes the item without redelivering it. Must be called if it is a batch with no records left to deliver. */
   readonly dismiss: () => void
 }
 
@@ -141,10 +141,12 @@ export class PartitionState {
     return this.returned.firstOffset ?? this.position
   }
 
+  /** Whether the position has reached the requested end offset. */
   get reachedEnd(): boolean {
     return this.endOffset !== null && this.position >= this.endOffset
   }
 
+  /** Whether all records up to the requested end are delivered, including those that were put back. */
   get ended(): boolean {
     return this.reachedEnd && this.returned.size === 0
   }
@@ -161,6 +163,7 @@ export class PartitionState {
     return this.paused || this.halted
   }
 
+  /** Whether nothing more will be delivered, because the partition has ended or was removed. */
   get isExhausted(): boolean {
     return this.ended || this.phase === 'removed'
   }

@@ -12,7 +12,7 @@ export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 export const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
 
 const ALL_LOCAL = 'there is no tiered storage, so brokers keep all retained data'
-const THROTTLE = 'the broker setting replication.catch.up.bytes.per.second limits every move'
+const THROTTLE = 'the broker setting replication.catch.up.bytes.per.second throttles all reassignments'
 
 const THROTTLED_REPLICAS = listOf('a list of PARTITION:BROKER of up to 32767 characters, or *', (items) =>
   items.join() === '*' || items.every((item) => /^(\d+:\d+)?$/.test(item)) ? items : null,

@@ -50,7 +50,7 @@ export const INERT_BROKER_SETTINGS: ReadonlyMap<string, InertSetting> = new Map(
     ['share.coordinator.cached.buffer.max.bytes', int32(524_288), '1048588'],
     ['transaction.partition.verification.enable', BOOLEAN, 'true'],
   ]),
-  ...inert('replication.catch.up.bytes.per.second limits every move', [
+  ...inert('replication.catch.up.bytes.per.second throttles all reassignments', [
     ['follower.replication.throttled.rate', int64(0), null],
     ['leader.replication.throttled.rate', int64(0), null],
     ['replica.alter.log.dirs.io.max.bytes.per.second', int64(0), null],

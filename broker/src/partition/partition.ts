@@ -45,7 +45,7 @@ import type { ProducerStateUpdater } from './producer-state-updater.ts'
 import { type PartitionRead, type PartitionReadOptions, ReadPath } from './read-path.ts'
 import { type DeletionListener, type DeletionOutcome, RecordDeletion } from './record-deletion.ts'
 import { type FailureListener, ReplicaFailures, reportLost } from './replica-failures.ts'
-import { enforceRetention, logState, scrubReplica, trimLog } from './replica-maintenance.ts'
+import { enforceRetention, reportLogStateChange, scrubReplica, trimLog } from './replica-maintenance.ts'
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
 import { isTransactionalEntry, TransactionPath } from './transaction-path.ts'
@@ -473,7 +473,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   onLogState(state: LogState): void {
-    logState(this.#context.logger, this.#name, state)
+    reportLogStateChange(this.#context.logger, this.#name, state)
     if (state.kind === 'open') this.#group.resume()
     else if (state.kind === 'failed') this.#failures.onLogFailed(publicError(state.error, this))
     else if (state.kind === 'disk-full') {

@@ -12,7 +12,8 @@ import { type FinishedEnd, removableEnd } from './unfinished-jobs.ts'
  * Deletes old segments. Never rejects: errors are logged.
  * @returns whether the log start moved.
  * @param leaderStart returns the leader's log start, see retention.ts; 0 if unknown, and on the leader itself.
- * @param finishedEnd null if unfinished jobs expire like other records.
+ * @param finishedEnd returns the offset below which all queue jobs are finished; later jobs are kept. Null if
+ * unfinished jobs expire like other records.
  */
 export async function enforceRetention(
   { topic, partition, log, group, producers, context }: ReplicaParts,
@@ -56,7 +57,7 @@ export async function scrubReplica(
   }
 }
 
-export function logState(logger: EventLog, name: PartitionName, state: LogState): void {
+export function reportLogStateChange(logger: EventLog, name: PartitionName, state: LogState): void {
   switch (state.kind) {
     case 'open':
       logger.info(name, 'disk space is available again: writing resumes')

@@ -1,6 +1,6 @@
 /**
- * The environment variables that configure access to a cluster. They apply only as a set. A client with explicit
- * `bootstrap` addresses ignores all of them, so the credentials are never sent to a different cluster.
+ * The environment variables that configure access to a cluster. They are used or ignored together. A client with
+ * explicit `bootstrap` addresses ignores all of them, so the credentials are never sent to a different cluster.
  */
 import { readFileSync } from 'node:fs'
 import { messageOf, StratalogError } from '@stratalog/proto'

@@ -1,8 +1,9 @@
 /**
  * Records to be written, and records read from a batch.
  *
- * A decoded record is a view: key and value are slices of the batch's bytes (or of its decompressed section), and
- * headers are parsed on demand. A view keeps that whole buffer alive; `copyRecord` makes an independent copy.
+ * A decoded record is a view: key and value are slices of the batch's bytes, or of its records section after
+ * decompression. Headers are parsed on demand.
+ * A view keeps that whole buffer alive; `copyRecord` makes an independent copy.
  */
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { VarintReader } from './varint.ts'

@@ -122,7 +122,7 @@ export interface WorkerOptions {
   readonly budget?: DeliveryBudget
   readonly deliver: (deliveries: readonly Delivery[]) => void
   /** Receives prefetched jobs. Default: `deliver`. */
-  readonly deliverAhead?: (deliveries: readonly Delivery[]) => void
+  readonly deliverPrefetched?: (deliveries: readonly Delivery[]) => void
   /** Receives the deliveries whose locks expired; their jobs are redelivered. */
   readonly lost: (deliveries: readonly DeliveryId[]) => void
   /** Called when the worker will receive no more jobs. */

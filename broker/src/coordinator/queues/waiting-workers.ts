@@ -63,9 +63,9 @@ export class Worker {
 
   constructor(options: WorkerOptions) {
     this.options = options
-    const { deliver, deliverAhead = deliver } = options
+    const { deliver, deliverPrefetched = deliver } = options
     this.claim = { worker: this, count: 0, isOnce: false, partitions: null, deliver }
-    this.prefetchClaim = { ...this.claim, deliver: deliverAhead }
+    this.prefetchClaim = { ...this.claim, deliver: deliverPrefetched }
   }
 }
 

@@ -41,7 +41,7 @@ export function join(
   if (joined.length === registration.joined.length) return { records: [], response: null, markers: [] }
   const commits = producer.unconfirmedCommits()
   const record = table.set(producerId, { ...value, commits, registration: { ...registration, joined, alias } })
-  for (const participant of participants) producer.report(participant, nowMs)
+  for (const participant of participants) producer.addParticipant(participant, nowMs)
   table.schedule(producer)
   return { records: [record], response: null, markers: [] }
 }

@@ -1,5 +1,5 @@
 /**
- * A transactional producer: its durable state, and the state that only the partition's leader keeps in memory.
+ * A transactional producer: its durable state, and the state that only its transaction coordinator keeps in memory.
  *
  * Changed only by its TransactionShard.
  */
@@ -17,7 +17,7 @@ interface Unconfirmed {
 }
 
 /** The participants that have joined the open transaction or queried its outcome. */
-export interface Reports {
+export interface ReportedParticipants {
   /** The earliest known start time of the transaction. */
   sinceMs: number
   readonly participants: Map<string, Participant>
@@ -29,7 +29,7 @@ export class Producer implements Timed {
   /** The time at which the producer expires unless it is used again. Leader only. */
   expiresAtMs: number = Number.POSITIVE_INFINITY
   /** The known participants of the open transaction; null until one has joined or queried. Leader only. */
-  reports: Reports | null = null
+  reports: ReportedParticipants | null = null
   /** Whether its process is known to have exited. Leader only. */
   isDead = false
   /** The commits that await confirmation, by participant key; null = none. Leader only. */
@@ -126,7 +126,7 @@ export class Producer implements Timed {
     })
   }
 
-  report(participant: Participant, sinceMs: number): void {
+  addParticipant(participant: Participant, sinceMs: number): void {
     this.reports ??= { sinceMs, participants: new Map() }
     this.reports.sinceMs = Math.min(this.reports.sinceMs, sinceMs)
     this.reports.participants.set(participantKey(participant), participant)

@@ -90,7 +90,7 @@ export class TransactionShard {
     for (const producer of this.#table.values()) {
       const { producerId, value } = producer
       // Restart the transaction timeout, because clocks differ between brokers.
-      for (const participant of value.registration?.joined ?? []) producer.report(participant, nowMs)
+      for (const participant of value.registration?.joined ?? []) producer.addParticipant(participant, nowMs)
       this.#table.startExpiry(producer, nowMs)
       producer.expect(value.commits)
       for (const { producerEpoch, participants } of value.commits) {
@@ -185,7 +185,7 @@ export class TransactionShard {
     const timeLeftMs =
       isAbandoned || producer.isDead ? 0 : Math.min(producer.value.timeoutMs - ageMs, producer.timeoutAtMs - nowMs)
     if (timeLeftMs > 0) {
-      producer.report(participant, nowMs - ageMs)
+      producer.addParticipant(participant, nowMs - ageMs)
       this.#table.schedule(producer)
       return { records: [], response: { kind: 'open', timeLeftMs }, markers: [] }
     }

@@ -1,5 +1,6 @@
 /**
- * A fetch stream whose responses can move to a data connection.
+ * A gRPC fetch stream whose responses can move to a data connection: a separate socket without HTTP/2, which the client
+ * opens with a ticket from the broker (see data-connections.ts).
  *
  * ```
  *  client opts in ─► bulk data ─► ticket ─► (client connects) ─► `data_moves` on the stream ─► responses move
@@ -38,8 +39,8 @@ const BACKLOG_BYTES = 512 * 1024
 /** How long responses wait for the data connection. The wait is short because a proxy may block that connection. */
 const CONNECT_WAIT_MS = 100
 /**
- * Read size limit on a fast link. It lets one read use a consumer's usual credit of 4 MiB, plus up to one batch. Larger
- * reads save no more CPU time.
+ * The most bytes to read from the log for one response on a fast link. It lets one response use a consumer's usual
+ * credit of 4 MiB, plus up to one batch. Larger reads save no more CPU time.
  */
 const BULK_READ_BYTES = 6 * 1024 * 1024
 /**
@@ -62,7 +63,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   /** Responses that wait for the connection, or null. Their bytes count as unflushed. */
   #held: HeldResponse[] | null = null
   #carriedBytes = 0
-  #recordBytesMax = 0
+  #responseRecordBytesMax = 0
   #isLinkFast = false
   #isWanted = false
   #hasOffered = false
@@ -92,14 +93,14 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   }
 
   get bulkReadBytes(): number {
-    return this.#isLinkFast ? Math.min(this.#recordBytesMax, BULK_READ_BYTES) : 0
+    return this.#isLinkFast ? Math.min(this.#responseRecordBytesMax, BULK_READ_BYTES) : 0
   }
 
   onMessage(listener: (message: FetchRequest) => void): void {
     this.#call.onMessage((request) => {
       if (request.wantsDataConnection) {
         this.#isWanted = true
-        this.#recordBytesMax = request.recordBytesMax
+        this.#responseRecordBytesMax = request.recordBytesMax
       }
       listener(request)
     })

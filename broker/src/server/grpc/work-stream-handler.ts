@@ -12,7 +12,8 @@ type WorkResponse = stratalog.v1.WorkResponse.$Properties
 
 /** Maximum capacity that one worker can announce, in jobs. */
 const CREDIT_MAX = 10_000
-const DELIVERY_BYTES = 40
+/** Estimated size of one entry of `lost`: a delivery whose lock has expired. */
+const LOST_ENTRY_BYTES = 40
 
 export class WorkStreamHandler {
   readonly #call: StreamCall<WorkRequest, WorkResponse>
@@ -51,7 +52,7 @@ export class WorkStreamHandler {
 
   #onRequest(request: WorkRequest): void {
     const session = this.#session
-    if (session !== null) session.queue.together(() => this.#handle(request, session))
+    if (session !== null) session.queue.withDeferredDispatch(() => this.#handle(request, session))
     else if (this.#earlyRequests !== null) this.#earlyRequests.push(request)
     else {
       if (!request.start) throw invalidField('start', 'the first message has no `start`: it names the queue')
@@ -68,8 +69,8 @@ export class WorkStreamHandler {
       {
         isExclusive: exclusive,
         deliver: (deliveries) => this.#deliver(deliveries, false),
-        deliverAhead: (deliveries) => this.#deliver(deliveries, true),
-        lost: (lost) => this.#outbox.sendNow({ lost: [...lost] }, lost.length * DELIVERY_BYTES),
+        deliverPrefetched: (deliveries) => this.#deliver(deliveries, true),
+        lost: (lost) => this.#outbox.sendNow({ lost: [...lost] }, lost.length * LOST_ENTRY_BYTES),
         end: (error) => this.#fail(error),
       },
     )
@@ -84,9 +85,9 @@ export class WorkStreamHandler {
     for (const request of early) this.#handle(request, session)
   }
 
-  #deliver(deliveries: readonly Delivery[], isAhead: boolean): void {
+  #deliver(deliveries: readonly Delivery[], isPrefetched: boolean): void {
     this.#creditCount -= deliveries.length
-    this.#outbox.addJobs(deliveries, isAhead)
+    this.#outbox.addJobs(deliveries, isPrefetched)
   }
 
   #handle(request: WorkRequest, { queue, worker }: WorkSession): void {
@@ -157,7 +158,7 @@ export class WorkStreamHandler {
   #leave(): void {
     if (this.#session === null) return
     const { queue, worker } = this.#session
-    queue.together(() => {
+    queue.withDeferredDispatch(() => {
       for (const end of [...this.#takes.values()]) end()
       const results = this.#outbox
         .withdrawJobs()

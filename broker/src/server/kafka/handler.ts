@@ -16,7 +16,7 @@ export interface KafkaContext extends RequestContext {
   onSent(listener: () => void): void
   throttle(waitMs: number): void
   /** Marks the client as a group member that must heartbeat within this time; 0 = unknown. */
-  heartbeatsWithin(sessionTimeoutMs: number): void
+  setSessionTimeout(sessionTimeoutMs: number): void
 }
 
 /**

@@ -178,7 +178,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   }
 
   throttle({ throttleMs, sessionTimeoutMs }: KafkaRequest): number {
-    if (sessionTimeoutMs !== null) this.#quotaPause.heartbeatsWithin(sessionTimeoutMs)
+    if (sessionTimeoutMs !== null) this.#quotaPause.setSessionTimeout(sessionTimeoutMs)
     return this.#quotaPause.begin(throttleMs)
   }
 

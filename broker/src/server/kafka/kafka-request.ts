@@ -67,7 +67,7 @@ export class KafkaRequest implements KafkaContext {
     this.throttleMs = Math.max(this.throttleMs, waitMs)
   }
 
-  heartbeatsWithin(sessionTimeoutMs: number): void {
+  setSessionTimeout(sessionTimeoutMs: number): void {
     this.sessionTimeoutMs = sessionTimeoutMs
   }
 

@@ -30,7 +30,7 @@ test('a client is paused for its throttle time, and the longest of several appli
 
 test('a member of a group can heartbeat in time; the rest of the wait follows later', async () => {
   const { clock, ends, pause } = start()
-  pause.heartbeatsWithin(0)
+  pause.setSessionTimeout(0)
   assert.equal(pause.begin(5_000), 2_000)
   await clock.advance(1_000)
   assert.equal(pause.begin(0), 1_000, 'further answers make it no longer')
@@ -48,8 +48,8 @@ test('a member of a group can heartbeat in time; the rest of the wait follows la
 
 test('the session timeout that the member specified applies', () => {
   const { pause } = start()
-  pause.heartbeatsWithin(30_000)
-  pause.heartbeatsWithin(0)
+  pause.setSessionTimeout(30_000)
+  pause.setSessionTimeout(0)
   assert.equal(pause.begin(50_000), 10_000)
 })
 

@@ -33,8 +33,8 @@ export class QuotaPause {
     return this.#startMs !== null
   }
 
-  /** Notes that the connection heartbeats for a member with this session timeout; 0 = unknown. */
-  heartbeatsWithin(sessionTimeoutMs: number): void {
+  /** Records the session timeout of the group member whose heartbeats use this connection; 0 = unknown. */
+  setSessionTimeout(sessionTimeoutMs: number): void {
     if (sessionTimeoutMs > 0) this.#sessionTimeoutMs = sessionTimeoutMs
     else if (this.#sessionTimeoutMs === Number.POSITIVE_INFINITY) this.#sessionTimeoutMs = UNKNOWN_SESSION_MS
   }

@@ -1,6 +1,6 @@
 /**
- * Sums partition traffic by topic, for a bounded number of topics. The topics with the most recent traffic have their
- * own counters, and one more counter aggregates the rest.
+ * Sums partition traffic by topic, for a bounded number of topics. The topics with the highest recent traffic have
+ * their own counters, and one more counter aggregates the rest.
  *
  * A partition's counters reset when its replica is reopened, and disappear when it is removed. Prometheus would
  * interpret a decreasing sum as a restart and report traffic that never happened. So only the increase since the last

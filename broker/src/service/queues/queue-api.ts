@@ -120,7 +120,7 @@ export class QueueApi {
 
   /**
    * Adds a streaming worker. Must be called on the group's coordinator. Errors: NOT_COORDINATOR with its address;
-   * INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}.
+   * INVALID_REQUEST; those of {@link QueueTopics.ensureExistsForWorker} and {@link QueueHost.open}.
    */
   async join(
     context: RequestContext,
@@ -129,7 +129,7 @@ export class QueueApi {
   ): Promise<WorkSession> {
     const name = authorizeQueue(this.#options.access, context, start)
     const lockMs = lockOf(start)
-    await this.topics.ensureToWork(context, name.queue, start.existingOnly)
+    await this.topics.ensureExistsForWorker(context, name.queue, start.existingOnly)
     const queue = await this.#options.groups.withCoordinator(context, name.groupId, this.#options.host.openToWork(name))
     const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
     const budget = this.#readBudget(context, queue)
@@ -149,13 +149,13 @@ export class QueueApi {
     }
   }
 
-  /** Errors: INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}. */
+  /** Errors: INVALID_REQUEST; those of {@link QueueTopics.ensureExistsForWorker} and {@link QueueHost.open}. */
   async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<TakenJobs> {
     const name = authorizeQueue(this.#options.access, context, start)
     checkTake(count, waitMs)
     const { deadLetterAccess, quotas } = this.#options
     const lockMs = lockOf(start)
-    const { warnings } = await this.topics.ensureToWork(context, name.queue, start.existingOnly)
+    const { warnings } = await this.topics.ensureExistsForWorker(context, name.queue, start.existingOnly)
     const take = (bytesMax: number): Promise<readonly Delivery[]> => {
       const mayDeadLetter = deadLetterAccess.allows(context, name.queue)
       const request = { ...name, lockMs, count: count || 1, waitMs, mayDeadLetter, bytesMax }

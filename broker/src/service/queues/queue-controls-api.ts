@@ -1,5 +1,6 @@
 /**
- * Pauses and resumes the groups of queues, and changes their rate limits and bindings, on any broker.
+ * Pauses and resumes a queue's worker group, and changes its rate limit and bindings (job filters). Any broker accepts
+ * these requests.
  *
  * A change requires only a worker's permissions: Read on the topic and on the group. That is enough because a worker
  * can already hold or finish every job of its group. It also lets workers declare their own bindings and rate limit.
@@ -23,7 +24,7 @@ export interface QueueControlsOptions {
   readonly access: Pick<AccessControl, 'assert'>
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
   readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
-  readonly queueTopics: Pick<QueueTopics, 'ensureToWork'>
+  readonly queueTopics: Pick<QueueTopics, 'ensureExistsForWorker'>
   readonly coordinator: Pick<GroupCoordinator, 'run'>
   readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly requests: Pick<PeerRequests, 'serve'>
@@ -59,7 +60,7 @@ export class QueueControlsApi {
     if (error !== null) throw error
     await this.#assertFeatureLevel()
     // Setting bindings creates the queue if needed, because they may be declared before the first job is put.
-    await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureToWork(context, queue))
+    await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureExistsForWorker(context, queue))
     return await coordinators.send(groupId, ALTER_QUEUE, { queue, groupId, change })
   }
 

@@ -66,7 +66,7 @@ export class QueueTopics {
    * Errors: UNKNOWN_TOPIC_OR_PARTITION if the queue does not exist and the worker may not create it; those of
    * {@link TopicApi.create}.
    */
-  async ensureToWork(context: RequestContext, queue: string, existingOnly = false): Promise<EnsuredQueue> {
+  async ensureExistsForWorker(context: RequestContext, queue: string, existingOnly = false): Promise<EnsuredQueue> {
     const topic = existingOnly ? await this.#options.lookup.topic(queue) : await this.find(queue)
     if (topic !== null) return await this.#adopt(context, topic, ANY_SHAPE)
     const { access } = this.#options

@@ -236,7 +236,7 @@ export class Queue {
   }
 
   /** Runs several calls of a worker and dispatches jobs only once, afterwards. */
-  together(calls: () => void): void {
+  withDeferredDispatch(calls: () => void): void {
     this.#isBatching = true
     try {
       calls()

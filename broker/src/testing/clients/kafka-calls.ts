@@ -67,7 +67,7 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
     signal: new AbortController().signal,
     onSent: () => undefined,
     throttle: () => undefined,
-    heartbeatsWithin: () => undefined,
+    setSessionTimeout: () => undefined,
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Faults of a group run, which affect members, brokers or the group's coordinator. Their durations depend on the
- * session timeout.
+ * The faults that are injected into a consumer group scenario. They affect members, brokers or the group's coordinator.
+ * Their durations depend on the session timeout.
  */
 import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import {

@@ -416,7 +416,7 @@ export class QueueSimulation implements TransactionsQueue {
       isExclusive: each.isExclusive,
       end: () => undefined,
       deliver: (deliveries) => deliver(deliveries, 'streamed'),
-      deliverAhead: (deliveries) => deliver(deliveries, 'prefetched'),
+      deliverPrefetched: (deliveries) => deliver(deliveries, 'prefetched'),
       lost: (lost) => {
         for (const delivery of lost) this.#takenBack(delivery)
         // The worker of a removed job was not silent, and keeps its role.

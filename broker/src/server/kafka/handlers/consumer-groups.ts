@@ -42,7 +42,7 @@ function heartbeatHandler({ groups, access }: Services): KafkaHandler {
       }
       const result = await groups.heartbeat(context, heartbeatOf(request, memberId, context.clientId))
       const { memberEpoch, heartbeatIntervalMs, assignment } = result
-      context.heartbeatsWithin(heartbeatIntervalMs * HEARTBEATS_PER_SESSION)
+      context.setSessionTimeout(heartbeatIntervalMs * HEARTBEATS_PER_SESSION)
       return { memberId, memberEpoch, heartbeatIntervalMs, assignment: assignmentOf(assignment?.partitions) }
     } catch (error) {
       return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }

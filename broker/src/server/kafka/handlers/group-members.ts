@@ -28,7 +28,7 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
     [0, 9],
     async (context, request) => {
       const { groupId, memberId, groupInstanceId, protocolType, sessionTimeoutMs, rebalanceTimeoutMs } = request
-      context.heartbeatsWithin(sessionTimeoutMs)
+      context.setSessionTimeout(sessionTimeoutMs)
       try {
         const joining = groups.join(context, {
           groupId,
@@ -92,7 +92,7 @@ function syncHandler(groups: ClassicGroupApi): KafkaHandler {
 
 function heartbeatHandler(groups: ClassicGroupApi): KafkaHandler {
   return kafkaHandler(Heartbeat, [0, 4], async (context, request) => {
-    context.heartbeatsWithin(0)
+    context.setSessionTimeout(0)
     try {
       await groups.heartbeat(context, request.groupId, identityOf(request))
       return {}

@@ -31,7 +31,7 @@ function heartbeatHandler(shares: ShareApi): KafkaHandler {
         topics,
       })
       if (member === null) return { memberId, memberEpoch: LEAVE_EPOCH, heartbeatIntervalMs }
-      context.heartbeatsWithin(sessionTimeoutMs)
+      context.setSessionTimeout(sessionTimeoutMs)
       const { epoch, assigned } = member
       const topicPartitions = assigned.map(({ topicId, partitionCount }) => {
         return { topicId, partitions: partitionsOf(partitionCount) }
