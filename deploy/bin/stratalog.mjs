@@ -43,7 +43,7 @@ function packagedNode() {
   } catch {
     stop(
       `Node ${process.versions.node} is too old`,
-      'use Node 22.18 or later, or run `npm install node@24` in this project',
+      'use Node 22.18 or later, or run `npm install node@24` in this project (`npm start` in a checkout of Stratalog)',
     )
     return null
   }
