@@ -9,11 +9,12 @@ const POLL_MS = 10
 export async function until(
   condition: () => boolean | Promise<boolean>,
   what: string | (() => string) = condition.toString(),
+  timeoutMs: number = DEADLINE_MS,
 ): Promise<void> {
-  const deadlineMs = performance.now() + DEADLINE_MS
+  const deadlineMs = performance.now() + timeoutMs
   while (!(await condition())) {
     if (performance.now() > deadlineMs) {
-      throw new Error(`timed out after ${DEADLINE_MS} ms waiting for: ${typeof what === 'string' ? what : what()}`)
+      throw new Error(`timed out after ${timeoutMs} ms waiting for: ${typeof what === 'string' ? what : what()}`)
     }
     await delay(POLL_MS)
   }

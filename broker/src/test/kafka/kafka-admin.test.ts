@@ -54,10 +54,14 @@ test('three brokers create, place and move topics for Kafka clients, and outlive
 
     await movesTo(first, [1, 2])
     const elect = { electionType: 0, topicPartitions: [{ topic: 'placed', partitions: [0] }], timeoutMs: WAIT_MS }
-    await until(async () => {
-      const { replicaElectionResults } = await second.call(ElectLeaders, 2, elect)
-      return replicaElectionResults[0]!.partitionResult[0]!.errorCode === KAFKA_ERRORS.ELECTION_NOT_NEEDED
-    })
+    await until(
+      async () => {
+        const { replicaElectionResults } = await second.call(ElectLeaders, 2, elect)
+        return replicaElectionResults[0]!.partitionResult[0]!.errorCode === KAFKA_ERRORS.ELECTION_NOT_NEEDED
+      },
+      'the preferred leader leads',
+      WAIT_MS,
+    )
     assert.equal((await topicAt(third, 'placed')).partitions[0]!.leaderId, 1)
 
     await outlivesTheLeader(brokers, clients, '__debezium-heartbeat.orders')
@@ -71,15 +75,19 @@ async function movesTo(client: KafkaWireClient, replicas: readonly number[]): Pr
   const partitions = [{ partitionIndex: 0, replicas }]
   const { responses } = await client.call(AlterPartitionReassignments, 1, { topics: [{ name: 'placed', partitions }] })
   assert.equal(responses[0]!.partitions[0]!.errorMessage, null)
-  await until(async () => {
-    const { topics } = await client.call(ListPartitionReassignments, 0, { topics: null })
-    for (const moving of topics) {
-      assert.deepEqual(moving.partitions, [
-        { partitionIndex: 0, replicas: [1, 2, 3], addingReplicas: [1], removingReplicas: [3] },
-      ])
-    }
-    return topics.length === 0
-  })
+  await until(
+    async () => {
+      const { topics } = await client.call(ListPartitionReassignments, 0, { topics: null })
+      for (const moving of topics) {
+        assert.deepEqual(moving.partitions, [
+          { partitionIndex: 0, replicas: [1, 2, 3], addingReplicas: [1], removingReplicas: [3] },
+        ])
+      }
+      return topics.length === 0
+    },
+    'the move has ended',
+    WAIT_MS,
+  )
   const { topics } = await client.call(Metadata, 13, { topics: [{ name: 'placed' }] })
   assert.deepEqual(topics[0]!.partitions[0]!.replicaNodes, replicas)
 }
@@ -94,25 +102,33 @@ async function outlivesTheLeader(
     const { topics } = await clients[0]!.call(Metadata, 13, { topics: [{ name }], allowAutoTopicCreation: true })
     return topics[0]!
   }
-  await until(async () => ((await ask()).partitions[0]?.leaderId ?? -1) !== -1)
+  await until(async () => ((await ask()).partitions[0]?.leaderId ?? -1) !== -1, 'the new topic has a leader', WAIT_MS)
   const { leaderId, leaderEpoch, replicaNodes } = (await ask()).partitions[0]!
   assert.deepEqual(replicaNodes.toSorted(), [1, 2, 3])
   await brokers[leaderId - 1]!.stop()
   const rest = clients.filter((_, index) => index !== leaderId - 1)
   for (const client of rest) {
-    await until(async () => {
-      const answer = await client.call(Metadata, 13, { topics: [{ name }], allowAutoTopicCreation: false })
-      const partition = answer.topics[0]!.partitions[0]!
-      assert.ok(partition.leaderEpoch >= leaderEpoch, 'a leader epoch went back')
-      const isLedByAnother = partition.leaderId !== -1 && partition.leaderId !== leaderId
-      if (isLedByAnother) assert.ok(partition.leaderEpoch > leaderEpoch)
-      return isLedByAnother && partition.offlineReplicas[0] === leaderId && answer.brokers.length === 2
-    })
+    await until(
+      async () => {
+        const answer = await client.call(Metadata, 13, { topics: [{ name }], allowAutoTopicCreation: false })
+        const partition = answer.topics[0]!.partitions[0]!
+        assert.ok(partition.leaderEpoch >= leaderEpoch, 'a leader epoch went back')
+        const isLedByAnother = partition.leaderId !== -1 && partition.leaderId !== leaderId
+        if (isLedByAnother) assert.ok(partition.leaderEpoch > leaderEpoch)
+        return isLedByAnother && partition.offlineReplicas[0] === leaderId && answer.brokers.length === 2
+      },
+      'another broker leads',
+      WAIT_MS,
+    )
   }
-  await until(async () => {
-    const { topics } = await rest[0]!.call(DescribeTopicPartitions, 0, { topics: [{ name }], cursor: null })
-    return topics[0]!.partitions[0]!.isrNodes.length === 2
-  })
+  await until(
+    async () => {
+      const { topics } = await rest[0]!.call(DescribeTopicPartitions, 0, { topics: [{ name }], cursor: null })
+      return topics[0]!.partitions[0]!.isrNodes.length === 2
+    },
+    'the lost replica is out of sync',
+    WAIT_MS,
+  )
   const { brokers: all } = await rest[1]!.call(DescribeCluster, 2, { includeFencedBrokers: true })
   assert.deepEqual(
     all.filter(({ isFenced }) => isFenced).map(({ brokerId }) => brokerId),
