@@ -101,14 +101,14 @@ export class LogWriter {
   /**
    * Runs in a step, before batches are removed: ends background syncs and releases the active file.
    *
-   * @param keepsFile false if the file is about to be deleted. Otherwise it is synced first, because a write-back error
-   * may be lost once the file is closed.
+   * @param syncsFirst false if the file is about to be deleted. Otherwise it must be true, because a write-back
+   * error may be lost once the file is closed.
    */
-  async releaseFile({ keepsFile }: { readonly keepsFile: boolean }): Promise<void> {
+  async releaseFile({ syncsFirst }: { readonly syncsFirst: boolean }): Promise<void> {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     if (this.#backgroundSync !== null) await this.#backgroundSync
-    if (keepsFile) await this.guard(() => this.#sync())
+    if (syncsFirst) await this.guard(() => this.#sync())
     this.#releaseActive()
   }
 

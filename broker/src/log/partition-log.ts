@@ -308,7 +308,7 @@ export class PartitionLog {
     const core = this.#core
     if (endOffset >= core.logEndOffset) return
     await this.#withoutAppends(endOffset, async () => {
-      await this.#writer.releaseFile({ keepsFile: true })
+      await this.#writer.releaseFile({ syncsFirst: true })
       await this.#writer.guard(() => truncateLog(core, this.#checkpointer, endOffset))
       if (options.replay === true) await this.#replayState()
     })
@@ -323,7 +323,7 @@ export class PartitionLog {
   async resetTo(startOffset: Offset, previous: EpochEntry | null): Promise<void> {
     const core = this.#core
     await this.#withoutAppends(toOffset(0), async () => {
-      await this.#writer.releaseFile({ keepsFile: false })
+      await this.#writer.releaseFile({ syncsFirst: false })
       await this.#writer.guard(() => resetLog(core, this.#checkpointer, startOffset, previous))
     })
   }

@@ -104,7 +104,7 @@ export class RequestWriter implements Writer {
     batch.records.push({ ...record, partition })
     batch.bytes += length
     this.#unacknowledged.add(length)
-    return { brokerQueue: brokerQueue, batch }
+    return { brokerQueue, batch }
   }
 
   /** Schedules a send for the end of the current tick, so that the records added in this tick share a request. */

@@ -185,7 +185,7 @@ export class ClusterApi {
       cluster.partitionStatuses(),
       mayDescribe ? this.#health.refreshGroups() : null,
     ])
-    const usage = this.#lossesAndAssignments(brokers)
+    const lossesAndAssignments = this.#lossesAndAssignments(brokers)
     const { clusterId, metadataOffset, featureLevel } = controller().image
     return {
       clusterId: clusterId ?? '',
@@ -194,7 +194,7 @@ export class ClusterApi {
       brokerId,
       version,
       brokers: brokers.map((status) =>
-        this.#withEndpoint(context, mayDescribe ? status : withoutDetails(status), usage),
+        this.#withEndpoint(context, mayDescribe ? status : withoutDetails(status), lossesAndAssignments),
       ),
       causes: mayDescribe ? this.#health.find(brokers, partitions) : [],
       ...(mayDescribe ? problemsOf(brokers, partitions) : HIDDEN_PROBLEMS),
@@ -345,13 +345,17 @@ export class ClusterApi {
     return { lostAtMs: lossTimes(brokers), assignedCounts }
   }
 
-  #withEndpoint(context: RequestContext, status: BrokerStatus, usage: BrokerLossesAndAssignments): BrokerDescription {
+  #withEndpoint(
+    context: RequestContext,
+    status: BrokerStatus,
+    lossesAndAssignments: BrokerLossesAndAssignments,
+  ): BrokerDescription {
     const { brokerId, isUp } = status
     return {
       ...status,
       endpoint: this.#options.addresses.endpoint(context, brokerId),
-      unreachableSinceMs: isUp ? null : (usage.lostAtMs.get(brokerId) ?? null),
-      assignedCount: usage.assignedCounts.get(brokerId) ?? 0,
+      unreachableSinceMs: isUp ? null : (lossesAndAssignments.lostAtMs.get(brokerId) ?? null),
+      assignedCount: lossesAndAssignments.assignedCounts.get(brokerId) ?? 0,
     }
   }
 }

@@ -90,8 +90,8 @@ async function confirmNarrowing(queue: Queue<Buffer>, options: BindingOptions): 
   if (ready + delayed === 0) return
   const waiting = `${subjectOf(queue, options)} has ${counted(ready + delayed, 'waiting job')}`
   const warning = `${waiting}; those that do not match the new bindings will be skipped permanently.`
-  const refusal = `the bindings were not changed: ${waiting}, and would skip those that do not match`
-  await confirm({ warning, name: options.group ?? queue.name, declinedMessage: refusal }, options.yes === true)
+  const declinedMessage = `the bindings were not changed: ${waiting}, and would skip those that do not match`
+  await confirm({ warning, name: options.group ?? queue.name, declinedMessage }, options.yes === true)
 }
 
 /** Builds one binding for each key pattern, all with the same headers. */
