@@ -150,15 +150,18 @@ test('a work stream causes no dead letters by failing jobs or by abandoning thei
   using first = new WireClient(addressOf(1))
   const { coordinator } = await first.call(GroupsService.findCoordinator, { groupId: 'mine' }, ADMIN)
   using client = new WireClient(addressOf(coordinator!.leaderId!))
-  for (let attempt = 1; attempt <= 5; attempt++) {
+  const start = { queue: 'streamed', group: 'mine' }
+  const failing = client.stream(QueuesService.work, ALICE)
+  failing.send({ start, want: 1 })
+  const { delivery } = await failing.next(({ jobs }) => jobs[0], 'the first job')
+  failing.send({ results: [{ delivery: delivery!, fail: 'no' }] })
+  await failing.next(({ settledCount }) => settledCount > 0, 'the result')
+  failing.cancel()
+  // Two jobs remain, with five attempts each. A stream holds one at a time, so that each loss counts as an attempt.
+  for (let abandoned = 0; abandoned < 2 * 5; abandoned++) {
     const stream = client.stream(QueuesService.work, ALICE)
-    const want = attempt === 1 ? 3 : 2
-    stream.send({ start: { queue: 'streamed', group: 'mine' }, want })
-    await waitFor(() => stream.received.flatMap(({ jobs }) => jobs).length === want, 'the jobs')
-    if (attempt === 1) {
-      stream.send({ results: [{ delivery: stream.received[0]!.jobs[0]!.delivery!, fail: 'no' }] })
-      await stream.next(({ settledCount }) => settledCount > 0, 'the result')
-    }
+    stream.send({ start, want: 1 })
+    await stream.next(({ jobs }) => jobs[0], 'a job')
     stream.cancel()
   }
   assert.equal(await deadCountWhenFinished('streamed'), null)
