@@ -1,22 +1,13 @@
 /** Tests a broker of release 0.1.0 in clusters above and at its feature level. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { AdminService, MetadataService } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, releaseFor } from '../config/feature-levels.ts'
 import type { PeerFrame } from '../peer/frame-codec.ts'
+import { freePorts } from '../runtime/free-ports.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
 import { RawPeer, rawHello, rawIdentity } from '../testing/network/raw-peer.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const address = server.address()
-  await new Promise((resolve) => server.close(resolve))
-  return typeof address === 'object' && address !== null ? address.port : 0
-}
 
 /** Asks to be registered, as that broker does. */
 async function register(port: number, featureLevelMax: number): Promise<PeerFrame> {
@@ -35,7 +26,7 @@ async function register(port: number, featureLevelMax: number): Promise<PeerFram
 }
 
 test('a new cluster begins at the newest level, and takes in only brokers that know it', async () => {
-  const port = await freePort()
+  const [port = 0] = await freePorts(1)
   await using server = await startTestBroker({ settings: { 'peer.listen': `127.0.0.1:${port}` } })
   using client = new WireClient(server.bootstrap)
   assert.equal((await client.call(MetadataService.describeCluster, {})).featureLevel, FEATURE_LEVEL_MAX)

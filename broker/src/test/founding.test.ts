@@ -7,10 +7,10 @@ import { test } from 'node:test'
 import { MetadataService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import type { BrokerDependencies } from '../broker.ts'
+import { reservePorts } from '../runtime/free-ports.ts'
 import { WireClient } from '../testing/clients/wire-client.ts'
 import { CutPeers } from '../testing/network/cut-peers.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
-import { freePort } from '../testing/test-cluster.ts'
 
 const FOUNDED_TWICE = /cluster production was founded twice/
 
@@ -30,7 +30,7 @@ class Hosts implements AsyncDisposable {
   /** @param clusterId empty for a generated id. */
   static async create(clusterId = 'production'): Promise<Hosts> {
     const root = await mkdtemp(join(tmpdir(), 'stratalog-founding-'))
-    return new Hosts(root, await Promise.all([1, 2, 3, 4].map(freePort)), clusterId)
+    return new Hosts(root, (await reservePorts(4)).ports, clusterId)
   }
 
   directoryOf(id: number): string {

@@ -1,10 +1,10 @@
 /** Clients receive the addresses of the listener that they connected to, including those of other brokers. */
 import assert from 'node:assert/strict'
-import { createServer } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { Metadata } from '@stratalog/kafka'
 import { AdminService, FetchService, MetadataService } from '@stratalog/proto'
 import type { HostPort } from '../config/host-port.ts'
+import { freePorts } from '../runtime/free-ports.ts'
 import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
 import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
@@ -12,20 +12,13 @@ import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 const EXTERNAL = 'external=127.0.0.1:0@localhost:0'
 
 async function startTwo(t: TestContext, listenersOfSecond: string): Promise<readonly [TestBroker, TestBroker]> {
-  const join = `127.0.0.1:${await freePort()}`
+  const [peerPort] = await freePorts(1)
+  const join = `127.0.0.1:${peerPort}`
   const first = await startTestBroker({ settings: { 'broker.id': 1, listeners: EXTERNAL, 'peer.listen': join } })
   t.after(() => first.close())
   const second = await startTestBroker({ settings: { 'broker.id': 2, listeners: listenersOfSecond, join } })
   t.after(() => second.close())
   return [first, second]
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await new Promise((resolve) => server.once('listening', resolve))
-  const { port } = server.address() as { port: number }
-  await new Promise((resolve) => server.close(resolve))
-  return port
 }
 
 function clientOf(t: TestContext, { host, port }: HostPort): WireClient {

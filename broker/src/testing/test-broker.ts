@@ -10,6 +10,7 @@ import { checkOptions, type OptionNames } from '@stratalog/proto'
 import { Broker, type BrokerDependencies } from '../broker.ts'
 import { loadConfig } from '../config/load-config.ts'
 import { SYSTEM_CLOCK } from '../runtime/clock.ts'
+import { reservePorts } from '../runtime/free-ports.ts'
 import { checkInitialTopics, type InitialTopic } from '../startup/initial-topics.ts'
 import { ShiftedClock } from './shifted-clock.ts'
 
@@ -56,8 +57,11 @@ export async function startTestBroker(options: TestBrokerOptions = {}): Promise<
     data: 'did you mean dataDir?',
   })
   const topics = checkInitialTopics(options.topics ?? [])
+  // The reservation keeps the port free while the broker is stopped, so that it can restart.
+  const reservation = await reservePorts(1)
   const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'stratalog-broker-')))
-  const removeDirectory = async () => {
+  const cleanUp = async () => {
+    reservation.release()
     if (options.dataDir === undefined) await rm(dataDir, { recursive: true, force: true })
   }
   const clock = new ShiftedClock(options.dependencies?.clock ?? SYSTEM_CLOCK)
@@ -77,15 +81,15 @@ export async function startTestBroker(options: TestBrokerOptions = {}): Promise<
   }
   let broker: Broker
   try {
-    broker = await start(0)
+    broker = await start(reservation.ports[0]!)
   } catch (error) {
-    await removeDirectory()
+    await cleanUp()
     throw error
   }
   const { port } = broker.address
   const close = async ({ timeoutMs }: { readonly timeoutMs?: number | undefined } = {}): Promise<void> => {
     await broker.stop(timeoutMs === undefined ? {} : { graceMs: timeoutMs })
-    await removeDirectory()
+    await cleanUp()
   }
   try {
     await broker.createTopics(topics)

@@ -1,7 +1,6 @@
 /** A cluster of real brokers in this process. The links between them can be cut. */
-import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
+import { reservePorts } from '../runtime/free-ports.ts'
 import { checkInitialTopics, type InitialTopic } from '../startup/initial-topics.ts'
 import { CutPeers } from './network/cut-peers.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
@@ -54,7 +53,8 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
   }
   const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
   const links = new Links(ids)
-  const peers = await Promise.all(ids.map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })))
+  const peerPorts = await reservePorts(brokerCount)
+  const peers = ids.map((id) => ({ id, address: `127.0.0.1:${peerPorts.ports[id - 1]}` }))
   const controllers = peers.slice(0, brokerCount < CONTROLLER_COUNT ? 1 : CONTROLLER_COUNT)
   const started = await Promise.allSettled(
     peers.map(({ id, address }) => {
@@ -73,6 +73,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
   const brokers = started.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
   const close = async (): Promise<void> => {
     await Promise.all(brokers.map((broker) => broker.close()))
+    peerPorts.release()
   }
   try {
     for (const each of started) if (each.status === 'rejected') throw each.reason
@@ -138,13 +139,4 @@ class Links {
 
 function linkOf(a: number, b: number): string {
   return `${Math.min(a, b)}-${Math.max(a, b)}`
-}
-
-/** Finds a free port. If another process takes it first, the broker fails to start and reports that. */
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const address = server.address()
-  await new Promise((resolve) => server.close(resolve))
-  return typeof address === 'object' && address !== null ? address.port : 0
 }

@@ -2,10 +2,10 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { freePorts } from '@stratalog/broker/free-ports'
 import { rootSeenBy, spawnOnSmallDisk } from '@stratalog/broker/testing'
 
 const MAIN = join(import.meta.dirname, '..', '..', 'src', 'main.ts')
@@ -107,13 +107,4 @@ async function startBroker(settings: Readonly<Record<string, string>>, disk: str
     })
     child.once('exit', () => reject(new Error(`a broker ended at its start:\n${log}`)))
   })
-}
-
-/** Ports that are free now. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, HOST))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => (server.address() as { port: number }).port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports
 }

@@ -1,5 +1,5 @@
 /** Ports and settings of the brokers of a local cluster. */
-import { createServer, type Server } from 'node:net'
+import { freePorts } from '@stratalog/broker/free-ports'
 
 /** Peer port minus client port. */
 const PEER_PORT_OFFSET = 100
@@ -40,35 +40,4 @@ export async function planDevCluster({ brokerCount, basePort, host }: DevTopolog
       ...(controllerIds.includes(brokerId) ? { controllers } : { join: controllerIds.map(peerAddress).join(',') }),
     },
   }))
-}
-
-/**
- * Ports are picked below the ephemeral range. Within that range, an outgoing connection could take a port before the
- * broker binds it.
- */
-const LOWEST_FREE_PORT = 10_000
-const FREE_PORT_COUNT = 20_000
-
-/** Ports that are free now. If another process takes one meanwhile, the broker reports it. */
-export async function freePorts(count: number, host = '127.0.0.1'): Promise<number[]> {
-  const servers = new Map<number, Server>()
-  while (servers.size < count) {
-    const port = LOWEST_FREE_PORT + Math.floor(Math.random() * FREE_PORT_COUNT)
-    const server = await listen(host, port)
-    if (server !== null) servers.set(port, server)
-  }
-  await Promise.all([...servers.values()].map((server) => new Promise((resolve) => server.close(resolve))))
-  return [...servers.keys()]
-}
-
-/** Returns `null` if the port is in use, and throws any other listen error. */
-function listen(host: string, port: number): Promise<Server | null> {
-  return new Promise((resolve, reject) => {
-    const server = createServer()
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE' || error.code === 'EACCES') resolve(null)
-      else reject(error)
-    })
-    server.listen(port, host, () => resolve(server))
-  })
 }

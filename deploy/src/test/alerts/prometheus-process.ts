@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { freePorts } from '@stratalog/broker/free-ports'
 
 export interface PrometheusOptions {
   /** An empty directory. */
@@ -50,7 +50,8 @@ export class PrometheusProcess implements AsyncDisposable {
     }
     // JSON is YAML, too.
     writeFileSync(join(folder, 'prometheus.yml'), JSON.stringify(config))
-    const address = `127.0.0.1:${await freePort()}`
+    const [port] = await freePorts(1)
+    const address = `127.0.0.1:${port}`
     const flags = [
       `--config.file=${join(folder, 'prometheus.yml')}`,
       `--storage.tsdb.path=${join(folder, 'data')}`,
@@ -104,13 +105,4 @@ export class PrometheusProcess implements AsyncDisposable {
     if (response.status !== 'success') throw new Error(`${path}: ${response.error}`)
     return response.data
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as { readonly port: number }
-  server.close()
-  await once(server, 'close')
-  return port
 }
