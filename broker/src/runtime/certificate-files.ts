@@ -187,9 +187,9 @@ function checkValidityPeriod(certificate: CheckedCertificate, { name }: NamedFil
   throw new StartupError('CERTIFICATE_UNUSABLE', `${name} ${problem}`)
 }
 
+/** Reads the files in order, so that the error is always about the first unreadable one. */
 async function readFiles({ cert, key, ca }: CertificatePaths): Promise<TlsFileContents> {
-  const [certFile, keyFile, caFile] = await Promise.all([read(cert), read(key), ca === null ? null : read(ca)])
-  return { cert: certFile, key: keyFile, ca: caFile }
+  return { cert: await read(cert), key: await read(key), ca: ca === null ? null : await read(ca) }
 }
 
 async function read({ setting, path }: FileSetting): Promise<NamedFile> {
