@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 /**
- * Runs a task of the checkout, also right after a clone, with Node >= 18.12 and npm.
+ * Runs a task such as `test` or `build`. Requires only Node >= 18.12 and npm, so it works in a fresh clone.
  *
- * Installs the dependencies if the lockfile has changed, Node 24 among them, builds what has changed, and runs the task with that Node. Works
- * without a terminal, as root, and offline once installed. Passes signals to the task and returns its exit status. Plain JavaScript, as older
- * versions of Node cannot run TypeScript.
+ * If the lockfile has changed, it installs the dependencies, which include Node 24. It then builds what has changed,
+ * and runs the task with that Node. It works without a terminal, as root, and offline once installed. It passes signals
+ * to the task and returns the task's exit status. Plain JavaScript, as older versions of Node cannot run TypeScript.
  */
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -15,7 +15,7 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { watchLauncher } from './bin/launcher-watch.mjs'
 
-/** Stops the current program as a signal would; `run` replaces it. */
+/** Stops this process as SIGTERM would. `run` replaces it with a function that stops the child process. */
 let stop = () => process.exit(128 + constants.signals.SIGTERM)
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
@@ -44,10 +44,10 @@ const TASKS = {
 }
 
 /** Selects the simulator: whole brokers with --broker, otherwise only the Raft core. */
-function simulator(raftFolder, brokerFolder) {
+function simulator(raftDirectory, brokerDirectory) {
   return process.argv.includes('--broker')
-    ? join('bench', 'src', 'verify', 'sim', brokerFolder, 'main.ts')
-    : join('broker', 'raft-ts', 'src', 'test', raftFolder, 'main.ts')
+    ? join('bench', 'src', 'verify', 'sim', brokerDirectory, 'main.ts')
+    : join('broker', 'raft-ts', 'src', 'test', raftDirectory, 'main.ts')
 }
 
 /** Runs a program with inherited stdio. Resolves with its exit status, or 128 + the signal number if it was killed. */
@@ -120,11 +120,11 @@ function findNode() {
  * shell.
  */
 function linkNode(node) {
-  const shortcut = join(root, 'node_modules', '.bin', 'node')
-  if (process.platform === 'win32' || !existsSync(shortcut) || lstatSync(shortcut).isSymbolicLink()) return
-  const link = `${shortcut}.${process.pid}`
-  symlinkSync(relative(dirname(shortcut), node), link)
-  renameSync(link, shortcut)
+  const wrapperPath = join(root, 'node_modules', '.bin', 'node')
+  if (process.platform === 'win32' || !existsSync(wrapperPath) || lstatSync(wrapperPath).isSymbolicLink()) return
+  const link = `${wrapperPath}.${process.pid}`
+  symlinkSync(relative(dirname(wrapperPath), node), link)
+  renameSync(link, wrapperPath)
 }
 
 function fail(message, hint) {
@@ -133,7 +133,7 @@ function fail(message, hint) {
 }
 
 watchLauncher(() => stop())
-const [name = 'demo', ...rest] = process.argv.slice(2)
+const [name = 'demo', ...taskArgs] = process.argv.slice(2)
 const task = TASKS[name]
 if (task === undefined) fail(`unknown task ${name}`, `one of ${Object.keys(TASKS).join(', ')}`)
 await install()
@@ -145,4 +145,4 @@ if (task.build) {
   const consoleStatus = await run(node, [join('deploy', 'console', 'build.mjs')])
   if (consoleStatus !== 0) fail('the web console could not be built', 'see the errors above')
 }
-if (task.args !== null) process.exitCode = await run(node, [...task.args, ...rest])
+if (task.args !== null) process.exitCode = await run(node, [...task.args, ...taskArgs])

@@ -1,4 +1,4 @@
-/** Renders errors.json, the one error table, as src/error-codes.ts and as docs/errors.md. */
+/** Renders errors.json, the source of all error codes, as src/error-codes.ts and as docs/errors.md. */
 
 /** @param {string} json text of errors.json @returns {string} TypeScript source */
 export function renderErrorCodes(json) {

@@ -40,6 +40,7 @@ function operationsOf(paths) {
   return Object.values(paths).flatMap((item) => METHODS.flatMap((method) => item[method] ?? []))
 }
 
+/** Expands an operation's short references, and adds its tag and the error response. */
 function wholeOperation(tag, { parameters = [], requestBody, responses, ...rest }) {
   const answers = Object.entries(responses).map(([status, answer]) => [
     status,
@@ -63,6 +64,7 @@ function jsonOf(schema) {
   return { 'application/json': { schema: { $ref: SCHEMAS + schema } } }
 }
 
+/** Expands every `$ref` that is a bare schema name into a full reference. */
 function withWholeReferences(value) {
   if (Array.isArray(value)) return value.map(withWholeReferences)
   if (typeof value !== 'object' || value === null) return value
@@ -73,7 +75,7 @@ function withWholeReferences(value) {
   return Object.fromEntries(Object.entries(value).map(whole))
 }
 
-/** These schemas and all that they refer to. */
+/** Returns these schema names and the names of all schemas that they refer to, directly or indirectly. */
 function reachable(names, schemas) {
   const found = new Set(names)
   for (const name of found) {
@@ -103,7 +105,7 @@ export async function renderApiTypes({ paths, components }) {
   )
 }
 
-/** A parameter with a default is always there. */
+/** Collects an operation's types. A parameter with a default is typed as required, because it always has a value. */
 function typesOfOperation({ operationId, tags, parameters, requestBody, responses }, shared) {
   const whole = parameters.map((each) => (each.$ref === undefined ? each : shared[each.$ref.split('/').at(-1)]))
   const [answer] = Object.values(responses)

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import loadWabt from 'wabt'
 
-/** @param name of the exported constant, which has the bytes in base64. */
+/** @param name the name of the exported constant, which holds the bytes in base64. */
 export async function renderWasm(path, name) {
   const wabt = await loadWabt()
   const module = wabt.parseWat(basename(path), readFileSync(path, 'utf8'))

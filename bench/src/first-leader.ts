@@ -1,12 +1,12 @@
 /** Finds the leader of a topic's first partition. Retries, because a partition has no leader during an election. */
-import { retried } from './retried.ts'
+import { withRetries } from './retried.ts'
 
 /** @param leaders returns the leader of each partition, or null for a partition without a leader */
 export function firstLeader<Server>(
   topic: string,
   leaders: () => Promise<readonly (Server | null)[]>,
 ): Promise<Server> {
-  return retried(async () => {
+  return withRetries(async () => {
     const [leader = null] = await leaders()
     if (leader === null) throw new Error(`partition 0 of ${topic} has no leader`)
     return leader

@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const DEADLINE_MS = 60_000
 const RETRY_MS = 50
 
-/** Rejects with the last failure after a minute. */
-export async function retried<Result>(call: () => Promise<Result>): Promise<Result> {
+/** Retries `call` until it succeeds. Rejects with the last failure after a minute. */
+export async function withRetries<Result>(call: () => Promise<Result>): Promise<Result> {
   const deadlineMs = performance.now() + DEADLINE_MS
   for (;;) {
     try {

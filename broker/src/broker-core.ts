@@ -56,23 +56,25 @@ import { createPartitionContext } from './startup/partition-context.ts'
 import { coreStore, isCausedByStore, type RecoveringStore, storeProblems } from './storage/recovering-store.ts'
 
 /** Interval at which failed replicas are checked and, if recoverable, reopened. */
-const REPAIR_MS = 2000
-/** Timeout for a broker's report on all partitions that it leads. The report can be megabytes, and the link slow. */
+const REPAIR_INTERVAL_MS = 2000
+/** Timeout for a broker's report on the partitions that it leads. It is long, because a report can be megabytes. */
 const SURVEY_TIMEOUT_MS = 15_000
 
 type CoreOptions = BrokerCoreOptions & { readonly store: RecoveringStore }
 
 export class BrokerCore {
   readonly registry: ReplicaRegistry
+  /** This broker's view of the cluster: leaders, live brokers and their reports. */
   readonly status: ClusterView
   readonly freshness: MetadataFreshness
+  /** The dependencies that all partitions of this broker share. */
   readonly environment: PartitionContext
   readonly #options: CoreOptions
   readonly #teardown: Teardown
   readonly #leaders = new LeaderTable()
   readonly #leaderships: LocalLeaderships
   readonly #announcements: LeaderAnnouncements
-  readonly #directory: BrokerDirectory
+  readonly #brokerDirectory: BrokerDirectory
   readonly #founding: Founding
   readonly #foreignBrokers: ForeignBrokers
   /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
@@ -82,7 +84,7 @@ export class BrokerCore {
   readonly #reconciler: ReplicaReconciler
   readonly #replicaReplacer: ReplicaReplacer
   readonly #replicaProblems: ReplicaProblems
-  readonly #rebuild: RebuildNotice
+  readonly #rebuildNotice: RebuildNotice
   readonly #lostDirectories: LostDirectoryDetector
   readonly #assigner: ReplicaAssigner
   readonly #committedOffsets: CommittedOffsetsFile | null
@@ -93,7 +95,7 @@ export class BrokerCore {
   readonly clients: ClientServices
   readonly #coordinators: Coordinators
   /** Replicas that may have open transactions. */
-  readonly #withTransactions = new Set<Partition>()
+  readonly #replicasWithTransactions = new Set<Partition>()
   readonly #context: BrokerContext
 
   private constructor(options: CoreOptions, groupStates: RaftGroupStateStore, teardown: Teardown) {
@@ -103,7 +105,7 @@ export class BrokerCore {
     this.#teardown = teardown
     const requests = new PeerRequests(options.identity, network)
     this.#resources = this.#newResources(requests)
-    this.environment = this.#newEnvironment(groupStates)
+    this.environment = this.#newPartitionContext(groupStates)
     this.#committedOffsets =
       dataDirectory === null ? null : new CommittedOffsetsFile({ ...options, directory: dataDirectory })
     this.registry = this.#newRegistry()
@@ -116,18 +118,18 @@ export class BrokerCore {
       led: () => this.#leaderships.entries(),
       onChange: () => this.status.leadersChanged(),
     })
-    this.#rebuild = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
+    this.#rebuildNotice = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
     this.#lostDirectories = new LostDirectoryDetector(logger)
     this.#replicaProblems = new ReplicaProblems(this.#context, {
       metadata: () => this.#quorumMember.openPartition,
-      isDirectoryLost: () => this.#rebuild.isActive,
+      isDirectoryLost: () => this.#rebuildNotice.isActive,
     })
     this.#founding = new Founding(options)
     this.#foreignBrokers = new ForeignBrokers(clock)
     this.#removal = new OwnRemoval(options.identity, (error) => options.onRemoved?.(error))
     this.status = this.#newClusterView()
     this.freshness = this.#newFreshness()
-    this.#directory = this.#newDirectory()
+    this.#brokerDirectory = this.#newDirectory()
     const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
     this.#quorumMember = new QuorumMember(this.#context, {
       ...options,
@@ -136,8 +138,8 @@ export class BrokerCore {
       founding: this.#founding,
       foundingIdOf: (id) => this.#router.foundingIdOf(id),
       extraWrites: (records, before) => this.#assigner.extraWrites(records, before),
-      addresses: () => this.#directory.addresses(),
-      isUpAs: (id, run) => this.#router.isUpAs(id, run),
+      addresses: () => this.#brokerDirectory.addresses(),
+      isUpAs: (id, run) => this.#router.isUpWithRun(id, run),
       hasLeader: (...partition) => survey.hasLeader(...partition),
       askLeaders: () => survey.refresh(),
       featureLevelMaxOf: (id) => this.#featureLevelMaxOf(id),
@@ -159,7 +161,7 @@ export class BrokerCore {
       registry: this.registry,
       onApplied: (topic) => {
         this.#leaderships.reportTopic(topic)
-        this.status.changed()
+        this.status.notifyChanged()
       },
     })
   }
@@ -216,9 +218,9 @@ export class BrokerCore {
 
   /** Transfers as many leaderships as possible within the timeout. Call it before `close`. */
   async transferLeaderships(timeoutMs: number): Promise<void> {
-    const served = (): Partition[] => [...this.partitions()].filter((each) => each.isServing)
+    const servedPartitions = (): Partition[] => [...this.partitions()].filter((each) => each.isServing)
     this.#balancer?.close()
-    await transferAllLeaderships(this.#context, served, (id) => !isLeaving(this.image, id), timeoutMs)
+    await transferAllLeaderships(this.#context, servedPartitions, (id) => !isLeaving(this.image, id), timeoutMs)
   }
 
   /** Drops the read caches. */
@@ -255,15 +257,15 @@ export class BrokerCore {
     this.#teardown.add('metadata', () => this.#quorumMember.close())
     this.#teardown.add(
       'repairs',
-      clock.every(REPAIR_MS, () => {
+      clock.every(REPAIR_INTERVAL_MS, () => {
         void this.#quorumMember.reopenIfFailed()
-        void this.registry.repair()
-        this.#rebuild.update()
+        void this.registry.reopenFailed()
+        this.#rebuildNotice.update()
       }),
     )
     await this.#founding.recover()
     network.begin(this.#router, this.#options.peerAddress)
-    network.setPeers(this.#directory.addresses())
+    network.setPeers(this.#brokerDirectory.addresses())
     const registration = await this.#quorumMember.join()
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
@@ -272,8 +274,8 @@ export class BrokerCore {
     // partitions whose leadership was not transferred.
     this.#teardown.add('replication', () => this.registry.stop())
     await this.metadata.subscribe(this.#assigner)
-    if (registration.storageLost) this.#rebuild.begin()
-    const departed = this.#directory.removedConfiguredIds()
+    if (registration.storageLost) this.#rebuildNotice.begin()
+    const departed = this.#brokerDirectory.removedConfiguredIds()
     if (departed.length > 0)
       logger.warn({ departed }, 'the controllers setting lists brokers that have left the cluster')
     this.#leaderships.reportTopic(null)
@@ -282,21 +284,21 @@ export class BrokerCore {
     this.clients.begin()
     this.#startMaintenance()
     logger.info({ partitions: [...this.registry.all()].length }, 'the partitions are open')
-    this.#assigner.complete(this.image).catch(this.#options.onFatal)
+    this.#assigner.openDeferred(this.image).catch(this.#options.onFatal)
   }
 
   /** Starts the background work that lasts as long as the broker runs. */
   #startMaintenance(): void {
     const { clock, limits } = this.#options
-    const leaderStart = (partition: Partition): Promise<number> =>
-      this.status.leaderRequests.leaderLogStart(nameOf(partition))
+    const leaderLogStart = (partition: Partition): Promise<number> =>
+      this.status.leaderRequests.leaderLogStart(toTopicIdPartition(partition))
     const finishedEnd = (partition: CompactedPartition, wantedEnd: number): Promise<number> =>
-      this.clients.doneJobs.finishedEnd(nameOf(partition), wantedEnd)
+      this.clients.doneJobs.finishedEnd(toTopicIdPartition(partition), wantedEnd)
     const retention = new RetentionLoop(
       () => this.registry.all(),
       clock,
       limits.retentionCheckMs,
-      leaderStart,
+      leaderLogStart,
       finishedEnd,
     )
     const acceptsRecords = (id: number): boolean => this.#resources.room.acceptsRecords(id)
@@ -314,8 +316,9 @@ export class BrokerCore {
     const logs = {
       replicas: () => this.partitions(),
       partitions: () => this.registry.all(),
-      hasRoom: () => this.#resources.room.acceptsReplicatedRecords(this.environment.brokerId),
-      replicatedEnd: (partition: CompactedPartition) => this.status.leaderRequests.replicatedEnd(nameOf(partition)),
+      hasDiskSpace: () => this.#resources.room.acceptsReplicatedRecords(this.environment.brokerId),
+      replicatedEnd: (partition: CompactedPartition) =>
+        this.status.leaderRequests.replicatedEnd(toTopicIdPartition(partition)),
       finishedEnd,
       mergesEmpty: () => this.environment.features.allows('merged-batches'),
     }
@@ -365,15 +368,17 @@ export class BrokerCore {
 
   /** Returns the highest feature level that a broker supports; null if it is down. */
   #featureLevelMaxOf(brokerId: number): number | null {
-    const own = this.#options.identity()
-    return brokerId === own.brokerId ? own.featureLevelMax : this.#router.featureLevelMaxOf(brokerId)
+    const localIdentity = this.#options.identity()
+    return brokerId === localIdentity.brokerId
+      ? localIdentity.featureLevelMax
+      : this.#router.featureLevelMaxOf(brokerId)
   }
 
   #onForeignPeer(peer: ForeignPeer): void {
     this.#foreignBrokers.add(peer)
     const isStarting = this.#options.identity().registeredAt === null
     const controllerIds = this.image.controllers.map(({ brokerId }) => brokerId)
-    const error = this.#foreignBrokers.replacedQuorum(controllerIds, isStarting ? 'starting' : 'running')
+    const error = this.#foreignBrokers.replacedQuorumError(controllerIds, isStarting ? 'starting' : 'running')
     if (error === null || this.#isQuorumReplaced) return
     this.#isQuorumReplaced = true
     if (isStarting) this.#quorumMember.cancelJoin(error)
@@ -386,22 +391,22 @@ export class BrokerCore {
     this.#removal.check(this.image)
     this.#options.dynamicSettings?.refresh()
     this.#lostDirectories.update(this.image, this.metadata.isLeader)
-    this.#options.network.setPeers(this.#directory.addresses())
-    this.#leaders.retain((topicId) => topicsById.has(topicId), this.#options.clock.monotonicMs())
-    this.status.changed()
+    this.#options.network.setPeers(this.#brokerDirectory.addresses())
+    this.#leaders.dropDeletedTopics((topicId) => topicsById.has(topicId), this.#options.clock.monotonicMs())
+    this.status.notifyChanged()
   }
 
   #newLeaderships(): LocalLeaderships {
     return new LocalLeaderships(this.#context, (partition, entry) => {
       this.#announcements.leadershipGained(entry)
-      this.#reconciler.consider(partition)
+      this.#reconciler.schedule(partition)
     })
   }
 
   #newRouter(requests: PeerRequests): PeerRouter {
     const { listeners, logger } = this.#options
     return new PeerRouter({
-      admission: this.#directory,
+      admission: this.#brokerDirectory,
       groups: this.environment.groups,
       ticks: this.environment.ticks,
       requests,
@@ -412,9 +417,9 @@ export class BrokerCore {
         this.#announcements.sendAllTo(id)
       },
       onForeign: (peer) => this.#onForeignPeer(peer),
-      onDecommissioned: (reportedBy) => this.#removal.refusedBy(reportedBy),
+      onDecommissioned: (reportedBy) => this.#removal.onRejectedByPeer(reportedBy),
       listeners,
-      onChange: () => this.status.changed(),
+      onChange: () => this.status.notifyChanged(),
       logger,
     })
   }
@@ -437,7 +442,7 @@ export class BrokerCore {
       },
       hostProblems: () => ({
         ...this.#resources.diskProblems,
-        rebuild: this.#rebuild.problem(),
+        rebuild: this.#rebuildNotice.problem(),
         others: [
           ...this.freshness.problems(),
           ...this.#foreignBrokers.problems(),
@@ -473,7 +478,7 @@ export class BrokerCore {
       freshness: this.freshness,
       coordinator: this.#coordinators.groups,
       transactions: this.#coordinators.transactions,
-      withTransactions: this.#withTransactions,
+      transactionalReplicas: this.#replicasWithTransactions,
       traffic: this.environment.traffic,
       offsetsPartitionCount: groups.partitionCount,
       writeCount: () => this.environment.flusher.runCount,
@@ -490,30 +495,30 @@ export class BrokerCore {
       peers: network,
       requests,
       brokerIds: () => this.image.brokers.keys(),
-      onChange: () => this.status.changed(),
+      onChange: () => this.status.notifyChanged(),
       closeIdleFiles: () => this.environment.openFiles.closeIdle(),
     })
   }
 
-  #newEnvironment(groupStates: RaftGroupStateStore): PartitionContext {
+  #newPartitionContext(groupStates: RaftGroupStateStore): PartitionContext {
     return createPartitionContext(this.#options, {
       resources: this.#resources,
       groupStates,
       featureLevel: () => this.image.featureLevel,
       onReplicaLost: (lost) => {
         this.#options.onReplicaLost?.(lost)
-        this.#replicaProblems.noteLoss(lost)
+        this.#replicaProblems.recordLoss(lost)
         this.#replicaReplacer.report(lost)
       },
       onLeadership: (partition) => {
         this.#leaderships.report(partition)
         this.status.leadersChanged()
       },
-      withTransactions: this.#withTransactions,
+      transactionalReplicas: this.#replicasWithTransactions,
     })
   }
 }
 
-function nameOf({ topicId, partition }: Pick<Partition, 'topicId' | 'partition'>): TopicIdPartition {
+function toTopicIdPartition({ topicId, partition }: Pick<Partition, 'topicId' | 'partition'>): TopicIdPartition {
   return { topicId: topicId.toString('hex'), partition }
 }

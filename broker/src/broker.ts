@@ -61,7 +61,7 @@ const RELEASE = { version: VERSION, featureLevelMax: FEATURE_LEVEL_MAX }
 const UNREACHABLE_ADDRESS: HostPort = { host: 'in-process', port: 1 }
 
 /** How long a stop waits for other brokers to take over the partitions that this one leads. */
-const LEADERSHIP_TRANSFER_MS = 3000
+const LEADERSHIP_TRANSFER_TIMEOUT_MS = 3000
 
 /** Grace period after the cluster removes this broker. It is short because requests can no longer reach peers. */
 const REMOVAL_GRACE_MS = 1000
@@ -113,17 +113,17 @@ export class Broker {
    *
    * Errors: StartupError; StoreError for an unreadable metadata store. A failed start stops whatever it had started.
    */
-  static async start(started: BrokerConfig, dependencies: BrokerDependencies = {}): Promise<Broker> {
-    const dynamicSettings = new DynamicSettings(started)
+  static async start(startupConfig: BrokerConfig, dependencies: BrokerDependencies = {}): Promise<Broker> {
+    const dynamicSettings = new DynamicSettings(startupConfig)
     const { settings } = dynamicSettings
-    const config = { ...started, settings }
+    const config = { ...startupConfig, settings }
     const logger =
       dependencies.logger ?? createLogger({ level: settings['log.level'], brokerId: settings['broker.id'] })
     const teardown = new Teardown(logger)
     const certificates: CertificateFiles[] = []
     dynamicSettings.onChange(logLevelUpdater(logger, settings['log.level']))
     const revoked = new RevokedCertificates(
-      started.settings[REVOKED_CERTIFICATES],
+      startupConfig.settings[REVOKED_CERTIFICATES],
       () => settings[REVOKED_CERTIFICATES],
     )
     const startupDependencies = {
@@ -135,7 +135,7 @@ export class Broker {
       removal: new AbortController(),
     }
     try {
-      return await startParts(config, startupDependencies, teardown, (addresses, clusterId, server, core) => {
+      return await startComponents(config, startupDependencies, teardown, (addresses, clusterId, server, core) => {
         return new Broker(config, addresses, clusterId, logger, server, core, startupDependencies, teardown)
       })
     } catch (error) {
@@ -208,10 +208,10 @@ export class Broker {
     this.#stopping.catch((err: unknown) => this.logger.error({ err }, 'the broker did not stop cleanly'))
   }
 
-  async #stop(graceMs: number, isMember: boolean): Promise<void> {
+  async #stop(graceMs: number, isClusterMember: boolean): Promise<void> {
     const startedMs = performance.now()
     this.logger.info({ graceMs }, 'stopping')
-    if (isMember) await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_MS))
+    if (isClusterMember) await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_TIMEOUT_MS))
     const hasDrained = await this.#server.drain(Math.max(0, graceMs - (performance.now() - startedMs)))
     if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not finish within the grace period; closing them')
     await this.#server.stop(Math.max(0, graceMs - (performance.now() - startedMs)))
@@ -224,7 +224,10 @@ function waitForRemoval(signal: AbortSignal): Promise<StratalogError> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason), { once: true }))
 }
 
-/** Sets the log level only when the setting changes, because an injected logger may have its own level. */
+/**
+ * Returns a settings listener that updates the logger's level. It does so only when the setting changes, because an
+ * injected logger may have its own level.
+ */
 function logLevelUpdater(logger: Logger, level: Settings['log.level']): (settings: Settings) => void {
   let last = level
   return ({ 'log.level': next }) => {
@@ -233,11 +236,11 @@ function logLevelUpdater(logger: Logger, level: Settings['log.level']): (setting
   }
 }
 
-async function startParts(
+async function startComponents(
   config: BrokerConfig,
   dependencies: StartupDependencies,
   teardown: Teardown,
-  started: (addresses: ClientAddresses, clusterId: string, server: BrokerServer, core: BrokerCore) => Broker,
+  createBroker: (addresses: ClientAddresses, clusterId: string, server: BrokerServer, core: BrokerCore) => Broker,
 ): Promise<Broker> {
   const { settings } = config
   const { logger, clock = SYSTEM_CLOCK, certificates, embedding, consoleDirectory = null } = dependencies
@@ -299,7 +302,7 @@ async function startParts(
   server.admit()
   const { foundingId } = directory.properties
   logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
-  return started(addresses, clusterId, server, core)
+  return createBroker(addresses, clusterId, server, core)
 }
 
 function logStart(
@@ -336,6 +339,7 @@ async function openClientPort(
 /** What the broker core needs in addition to the configuration. */
 interface CoreParts {
   readonly directory: BrokerStorage
+  /** Recent run ids of this data directory, one per process start. The last one is the current run. */
   readonly runs: readonly string[]
   readonly clientAddress: HostPort
   readonly addresses: ClientAddresses

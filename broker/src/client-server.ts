@@ -190,8 +190,8 @@ function httpOptions(options: ClientServerOptions): Pick<HttpProtocolOptions, 'b
     browsers: {
       hosts: new Set(hosts.map((host) => host.toLowerCase())),
       origins: new Set(origins),
-      isCertified: (name) =>
-        certificates.some(({ current }) => current.own.checkHost(name, { subject: 'never' }) !== undefined),
+      hasCertificateFor: (name) =>
+        certificates.some(({ current }) => current.leaf.checkHost(name, { subject: 'never' }) !== undefined),
     },
     settings: {
       consoleDirectory,

@@ -50,7 +50,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   protected readonly core: SubscriptionState
   protected readonly delivery: Delivery<K, V>
   protected readonly fetcher: Fetcher
-  readonly #ending = new AbortController()
+  readonly #closeController = new AbortController()
 
   /** @param changing whether partitions can be added and removed later. */
   constructor({ client, options }: SubscriptionSetup<K, V>, changing: boolean) {
@@ -90,7 +90,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     return false
   }
 
-  /** Internal: resolves when a close in progress has completed. */
+  /** Internal: resolves when the subscription is fully over, that is, when a close in progress has completed. */
   get over(): Promise<void> {
     return Promise.resolve()
   }
@@ -144,7 +144,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   }
 
   get closed(): boolean {
-    return this.#ending.signal.aborted
+    return this.#closeController.signal.aborted
   }
 
   /** Returns the next offset to be delivered. Errors: INVALID_REQUEST for a partition that is not assigned. */
@@ -191,9 +191,12 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
       if (target.kind === 'offset') {
         offset = target.offset
       } else {
-        const ending = AbortSignal.any([this.#ending.signal, ...(options.signal === undefined ? [] : [options.signal])])
+        const lookupSignal = AbortSignal.any([
+          this.#closeController.signal,
+          ...(options.signal === undefined ? [] : [options.signal]),
+        ])
         const request = { topic: partition.topic, partition: partition.partition, start: target, end: null }
-        const [planned] = await planStart(this.client.admin, [request], 'fail', ending)
+        const [planned] = await planStart(this.client.admin, [request], 'fail', lookupSignal)
         partition.bounds = planned!.bounds
         offset = planned!.offset
       }
@@ -228,7 +231,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
    */
   protected end(error: StratalogError | null): void {
     if (this.closed) return
-    this.#ending.abort()
+    this.#closeController.abort()
     this.fetcher.close()
     this.delivery.close(error)
   }
@@ -241,7 +244,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   /** Returns the state of an assigned partition. Errors: INVALID_REQUEST if it is not assigned. */
   protected find(topicPartition: TopicPartition): PartitionState {
     const { topic, partition } = topicPartition
-    // Take the last match, because a re-created topic may briefly appear twice.
+    // Use the last match, because a re-created topic may briefly appear twice.
     const found = this.core.partitions.findLast((state) => state.topic === topic && state.partition === partition)
     if (found === undefined) throw invalid(`partition ${partition} of topic ${topic} is not assigned`)
     return found

@@ -50,7 +50,8 @@ export class BatchSection {
   }
 }
 
-export function opensInPool(header: BatchHeader): boolean {
+/** Whether the batch is compressed, and large enough to be decompressed in the thread pool. */
+export function decompressesInThreadPool(header: BatchHeader): boolean {
   return header.codec !== 'none' && header.sizeBytes - RECORD_BATCH_OVERHEAD_BYTES > SYNC_DECOMPRESS_BYTES_MAX
 }
 
@@ -72,7 +73,7 @@ export function openSection(
   if (header.codec === 'none' || header.recordCount === 0) return new BatchSection(header, bytes, start, end)
   const compressed = bytes.subarray(start, end)
   const sectionOf = (records: Buffer): BatchSection => new BatchSection(header, records, 0, records.length)
-  return opensInPool(header)
+  return decompressesInThreadPool(header)
     ? decompress(header.codec, compressed, DECOMPRESSED_BYTES_MAX).then(sectionOf)
     : sectionOf(decompressSync(header.codec, compressed, DECOMPRESSED_BYTES_MAX))
 }

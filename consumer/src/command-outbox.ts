@@ -28,19 +28,19 @@ export class CommandOutbox {
   }
 
   start(sessionId: number, start: stratalog.v1.FetchStart.$Properties): void {
-    this.#of(sessionId).starts.push(start)
+    this.#pendingOf(sessionId).starts.push(start)
   }
 
   grant(sessionId: number, handle: number, bytes: number): void {
-    const { credits } = this.#of(sessionId)
+    const { credits } = this.#pendingOf(sessionId)
     credits.set(handle, (credits.get(handle) ?? 0) + bytes)
   }
 
   stop(sessionId: number, handle: number): void {
-    const pending = this.#of(sessionId)
+    const pending = this.#pendingOf(sessionId)
     pending.credits.delete(handle)
-    const unsent = pending.starts.findIndex((start) => start.handle === handle)
-    if (unsent >= 0) pending.starts.splice(unsent, 1)
+    const unsentIndex = pending.starts.findIndex((start) => start.handle === handle)
+    if (unsentIndex >= 0) pending.starts.splice(unsentIndex, 1)
     else pending.stops.push(handle)
   }
 
@@ -60,7 +60,7 @@ export class CommandOutbox {
     this.#pending.delete(sessionId)
   }
 
-  #of(sessionId: number): Pending {
+  #pendingOf(sessionId: number): Pending {
     let pending = this.#pending.get(sessionId)
     if (pending === undefined) {
       pending = { starts: [], credits: new Map(), stops: [] }

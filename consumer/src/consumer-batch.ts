@@ -5,7 +5,7 @@ import { type ConsumerRecord, readOptionsOf } from './consumer-record.ts'
 import { RecordWalk } from './record-walk.ts'
 
 /** Internal: returns the records of a batch from `offset` on. */
-export let restOf: <K, V>(batch: ConsumerBatch<K, V>, offset: number) => ConsumerBatch<K, V>
+export let sliceFrom: <K, V>(batch: ConsumerBatch<K, V>, offset: number) => ConsumerBatch<K, V>
 
 export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerRecord<K, V>> {
   readonly topic: string
@@ -24,7 +24,7 @@ export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerR
   readonly #options: BatchReadOptions<K, V>
 
   static {
-    restOf = (batch, fromOffset) => new ConsumerBatch({ ...batch.#options, fromOffset })
+    sliceFrom = (batch, fromOffset) => new ConsumerBatch({ ...batch.#options, fromOffset })
   }
 
   constructor(options: BatchReadOptions<K, V>) {
@@ -65,6 +65,7 @@ export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerR
   }
 }
 
+/** Returns a batch that contains only this record. */
 export function batchOf<K, V>(record: ConsumerRecord<K, V>): ConsumerBatch<K, V> {
   const { offset: fromOffset } = record
   return new ConsumerBatch({

@@ -86,11 +86,11 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const { signal } = call
     return await this.#openExclusively(signal, async () => {
       const partitions = await retrying(this.client.options.requestTimeoutMs, signal, () => {
-        this.#checkOpen()
+        this.#assertOpen()
         return this.#plan(what, signal)
       })
       throwIfAborted(signal)
-      this.#checkOpen()
+      this.#assertOpen()
       const subscription = new Subscription(this.#replaceSubscription(signal), partitions)
       this.#subscription = subscription
       return subscription
@@ -123,7 +123,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * Joins a group, calls `handler` for each record, and leaves the group at the end. Combines `subscribe` and the
    * subscription's `run`.
    *
-   * Resolves when the consumer is closed and all handlers have returned. Errors: those of both methods.
+   * Resolves when the consumer is closed and all handlers have returned. Errors: as for both methods.
    */
   run<OutKey, OutValue>(options: SubscribeOptions & TransactionalRunOptions<K, V, OutKey, OutValue>): Promise<void>
   run(options: SubscribeOptions & RunOptions<K, V>): Promise<void>
@@ -142,9 +142,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
    * INVALID_CONFIG.
    */
   close(options: CloseOptions = {}): Promise<void> {
-    const isWithin = this.#subscription?.isCalledWithin(this.close) === true
+    const isCalledFromHandler = this.#subscription?.isCalledWithin(this.close) === true
     const closing = this.#end(this.#subscription, options)
-    return isWithin ? Promise.race([closing, Promise.resolve()]) : closing
+    return isCalledFromHandler ? Promise.race([closing, Promise.resolve()]) : closing
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -159,7 +159,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.#ownsClient) await this.client.close()
   }
 
-  #checkOpen(): void {
+  #assertOpen(): void {
     if (this.#closed) throw new StratalogError('CLIENT_CLOSED', 'the consumer is closed')
   }
 
@@ -174,7 +174,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   async #openExclusively<T>(signal: AbortSignal | undefined, open: () => Promise<T>): Promise<T> {
     throwIfAborted(signal)
-    this.#checkOpen()
+    this.#assertOpen()
     const { subscription } = this
     const isInUse = subscription !== null && !subscription.closed && !subscription.isIdle
     if (this.#isOpening || isInUse) {
@@ -188,7 +188,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       // The closed subscription may still be leaving its group.
       if (subscription?.closed) await subscription.over
       throwIfAborted(signal)
-      this.#checkOpen()
+      this.#assertOpen()
       return await open()
     } finally {
       this.#isOpening = false

@@ -2,7 +2,7 @@
  * Tracks which delivered records are processed. When a loop exits early, its current record is redelivered by default
  * in a group, but not with manual assignment. The iteration option `onLeave` overrides the default.
  */
-import { ConsumerBatch, restOf } from './consumer-batch.ts'
+import { ConsumerBatch, sliceFrom } from './consumer-batch.ts'
 import { ConsumerRecord } from './consumer-record.ts'
 import { type CommitPosition, type DeliveredEntry, OffsetTracker } from './group/offset-tracker.ts'
 import type { PartitionState } from './partition-state.ts'
@@ -28,7 +28,7 @@ export function createTracker(
     onLateFinish: ({ offset }) => state.returned.remove(offset),
     onAbandoned: (entry) => {
       const { item, offset, generation } = entry
-      if (item instanceof ConsumerBatch && offset > item.baseOffset) entry.item = restOf(item, offset)
+      if (item instanceof ConsumerBatch && offset > item.baseOffset) entry.item = sliceFrom(item, offset)
       core.returnItem(state, generation, offset, { item: entry.item, dismiss: () => entry.finish() })
     },
   })
@@ -36,7 +36,7 @@ export function createTracker(
 }
 
 /**
- * Must be called when an item is delivered or redelivered.
+ * Marks an item as being processed. Must be called when the item is delivered or redelivered.
  * @param sinceMs see {@link DeliveredEntry}.
  */
 export function trackDelivery<K, V>(
@@ -45,7 +45,7 @@ export function trackDelivery<K, V>(
   item: Item<K, V>,
   sinceMs: number | null,
 ): DeliveredEntry {
-  const entry = redelivered(tracker, item, sinceMs) ?? firstDelivery(tracker, state, item, sinceMs)
+  const entry = trackRedelivery(tracker, item, sinceMs) ?? trackFirstDelivery(tracker, state, item, sinceMs)
   entry.item = item
   entry.generation = state.generation
   entry.lastOffset = item instanceof ConsumerBatch ? item.lastOffset : item.offset
@@ -58,7 +58,11 @@ export function markProcessed<K, V>(tracker: OffsetTracker, item: Item<K, V>): v
   tracker.finishRange(offset, nextOffset)
 }
 
-function redelivered<K, V>(tracker: OffsetTracker, item: Item<K, V>, sinceMs: number | null): DeliveredEntry | null {
+function trackRedelivery<K, V>(
+  tracker: OffsetTracker,
+  item: Item<K, V>,
+  sinceMs: number | null,
+): DeliveredEntry | null {
   const { offset } = offsetsOf(item)
   if (offset >= tracker.endOffset) return null
   let entry = tracker.find(offset)
@@ -75,14 +79,14 @@ function redelivered<K, V>(tracker: OffsetTracker, item: Item<K, V>, sinceMs: nu
   return entry
 }
 
-function firstDelivery<K, V>(
+function trackFirstDelivery<K, V>(
   tracker: OffsetTracker,
   state: PartitionState,
   item: Item<K, V>,
   sinceMs: number | null,
 ): DeliveredEntry {
   const { offset, nextOffset } = offsetsOf(item)
-  // The out-of-range policy has moved the position back.
+  // An offset below the tracked end means that the out-of-range policy has moved the position back.
   if (offset < tracker.endOffset) tracker.rewind({ offset, leaderEpoch: -1 })
   // If the item spans several offsets, its `nextOffset` may lie past control batches that a later leader wrote. Use the
   // later epoch then, so that the committed position is not mistaken for log truncation.

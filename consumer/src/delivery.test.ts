@@ -293,7 +293,7 @@ describe('deserialisers', () => {
     const skipping = new DeliveryHarness<Buffer, number>({ valueDeserializer, onDeserializationError: 'skip' })
     skipping.feed(skipping.add(0, 3), bytes, 3)
     assert.deepEqual(await offsetsOf(new RecordIterator(skipping.source, {})), [0, 2])
-    assert.deepEqual(skipping.skipped, [1])
+    assert.deepEqual(skipping.skippedOffsets, [1])
     const raw = new DeliveryHarness<Buffer, number>({ valueDeserializer, onDeserializationError: 'raw' })
     raw.feed(raw.add(0, 3), bytes, 3)
     const values: string[] = []

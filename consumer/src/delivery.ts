@@ -10,7 +10,7 @@
  */
 import type { StratalogError } from '@stratalog/proto'
 import { CorruptMessageError } from '@stratalog/proto/records'
-import { type BatchReadOptions, type BatchSection, openSection, opensInPool } from './batch-section.ts'
+import { type BatchReadOptions, type BatchSection, decompressesInThreadPool, openSection } from './batch-section.ts'
 import { ChangeSignal } from './change-signal.ts'
 import { ConsumerBatch } from './consumer-batch.ts'
 import { type ConsumerRecord, corruptRecord } from './consumer-record.ts'
@@ -35,9 +35,10 @@ export class PartitionCursor<K, V> {
     this.state = state
   }
 
+  /** Whether an iterator may acquire this cursor: it is not held, and its partition has something to deliver. */
   get available(): boolean {
     const { state } = this
-    return !this.held && !state.withheld && (state.deliverable || (this.#openIsLive && !state.onlyReturned))
+    return !this.held && !state.withheld && (state.deliverable || (this.#isOpenBatchCurrent && !state.onlyReturned))
   }
 
   /** Whether this cursor may have another record without a new `acquire`. */
@@ -55,7 +56,7 @@ export class PartitionCursor<K, V> {
     return record
   }
 
-  get #openIsLive(): boolean {
+  get #isOpenBatchCurrent(): boolean {
     return this.open !== null && this.open.taken.generation === this.state.generation
   }
 }
@@ -89,7 +90,7 @@ export class Delivery<K, V> {
   readerCount = 0
   wasRead = false
   #closed: { readonly error: StratalogError | null } | null = null
-  #ahead: OpenedAhead<K, V> | null = null
+  #openedAhead: OpenedAhead<K, V> | null = null
 
   constructor(core: SubscriptionState, options: DeliveryOptions<K, V>, onSkipped: (error: StratalogError) => void) {
     this.#subscriptionState = core
@@ -117,7 +118,7 @@ export class Delivery<K, V> {
     const cursor = this.#cursors.get(state)
     if (cursor === undefined) return
     this.#cursors.delete(state)
-    if (this.#ahead?.cursor === cursor) this.#ahead = null
+    if (this.#openedAhead?.cursor === cursor) this.#openedAhead = null
     cursor.signal.notify()
   }
 
@@ -132,9 +133,9 @@ export class Delivery<K, V> {
     this.signal.notify()
   }
 
-  /** Acquires the cursor of any partition that has a batch ready. Errors: the partition's; that of `close`. */
+  /** Acquires the cursor of any partition that has a batch ready. Throws the error of a partition or of `close`. */
   acquire(): Acquired<K, V> {
-    if (this.#checkClosed()) return 'end'
+    if (this.#isClosedOrThrow()) return 'end'
     for (let cursor = this.#ready.shift(); cursor !== undefined; cursor = this.#ready.shift()) {
       cursor.queued = false
       if (!cursor.available) continue
@@ -145,7 +146,7 @@ export class Delivery<K, V> {
   }
 
   acquireFrom(cursor: PartitionCursor<K, V>): Acquired<K, V> {
-    if (this.#checkClosed()) return 'end'
+    if (this.#isClosedOrThrow()) return 'end'
     if (cursor.available) {
       const opened = this.#open(cursor)
       if (opened !== null) return opened
@@ -167,7 +168,7 @@ export class Delivery<K, V> {
   }
 
   /** Returns the rest of a held cursor's batch, which then counts as delivered. */
-  wholeBatch(cursor: PartitionCursor<K, V>): ConsumerBatch<K, V> | null {
+  takeRemainingBatch(cursor: PartitionCursor<K, V>): ConsumerBatch<K, V> | null {
     const { open, state } = cursor
     if (open === null || state.withheld || state.onlyReturned || open.taken.generation !== state.generation) return null
     open.exhausted = true
@@ -180,10 +181,10 @@ export class Delivery<K, V> {
    * Fails the partition at its current position because the held cursor's batch is corrupt.
    * @returns the error.
    */
-  damaged(cursor: PartitionCursor<K, V>, error: StratalogError): StratalogError {
+  failCorruptBatch(cursor: PartitionCursor<K, V>, error: StratalogError): StratalogError {
     cursor.open = null
     cursor.held = false
-    this.#subscriptionState.failHere(cursor.state, error)
+    this.#subscriptionState.failNow(cursor.state, error)
     return error
   }
 
@@ -206,8 +207,8 @@ export class Delivery<K, V> {
       if (section instanceof Promise) return this.#openLater(cursor, taken, section)
       this.#begin(cursor, taken, section)
     } catch (error) {
-      if (this.#fetchAgain(cursor, error)) return null
-      throw this.damaged(cursor, corruptRecord(state, state.position, error, taken.nextOffset))
+      if (this.#tryRefetch(cursor, error)) return null
+      throw this.failCorruptBatch(cursor, corruptRecord(state, state.position, error, taken.nextOffset))
     }
     return cursor
   }
@@ -225,8 +226,8 @@ export class Delivery<K, V> {
         return cursor
       }
     } catch (error) {
-      if (taken.generation === state.generation && !this.#fetchAgain(cursor, error)) {
-        throw this.damaged(cursor, corruptRecord(state, state.position, error, taken.nextOffset))
+      if (taken.generation === state.generation && !this.#tryRefetch(cursor, error)) {
+        throw this.failCorruptBatch(cursor, corruptRecord(state, state.position, error, taken.nextOffset))
       }
     }
     this.release(cursor)
@@ -256,8 +257,8 @@ export class Delivery<K, V> {
     try {
       return this.#subscriptionState.take(cursor.state)
     } catch (error) {
-      if (this.#fetchAgain(cursor, error)) return null
-      throw this.damaged(cursor, corruptRecord(cursor.state, cursor.state.position, error))
+      if (this.#tryRefetch(cursor, error)) return null
+      throw this.failCorruptBatch(cursor, corruptRecord(cursor.state, cursor.state.position, error))
     }
   }
 
@@ -265,7 +266,7 @@ export class Delivery<K, V> {
    * Refetches a corrupt batch, and returns whether it did. The batch may have been corrupted in transit, or the broker
    * may have sent it without checking its CRC.
    */
-  #fetchAgain(cursor: PartitionCursor<K, V>, error: unknown): boolean {
+  #tryRefetch(cursor: PartitionCursor<K, V>, error: unknown): boolean {
     if (!(error instanceof CorruptMessageError) || !this.#subscriptionState.fetchAgain(cursor.state)) return false
     cursor.open = null
     cursor.held = false
@@ -273,9 +274,9 @@ export class Delivery<K, V> {
   }
 
   #section(taken: TakenBatch): BatchSection | Promise<BatchSection> {
-    const ahead = this.#ahead
+    const ahead = this.#openedAhead
     if (ahead !== null && ahead.bytes === taken.bytes && ahead.bytePosition === taken.bytePosition) {
-      this.#ahead = null
+      this.#openedAhead = null
       return ahead.section
     }
     return openSection(taken.header, taken.bytes, taken.bytePosition, this.#options.verifyCrc)
@@ -283,19 +284,19 @@ export class Delivery<K, V> {
 
   /** Decompresses the next batch in the thread pool while the application processes the current one. */
   #openAhead(current: PartitionCursor<K, V>): void {
-    const ahead = this.#ahead
+    const ahead = this.#openedAhead
     if (ahead !== null && !ahead.cursor.state.withheld && ahead.generation === ahead.cursor.state.generation) return
-    this.#ahead = null
+    this.#openedAhead = null
     const cursor = this.#ready[0] ?? current
     if (cursor !== current && !cursor.available) return
     const next = cursor === current || cursor.open === null ? this.#subscriptionState.peek(cursor.state) : null
-    if (next === null || next.header.control || !opensInPool(next.header)) return
+    if (next === null || next.header.control || !decompressesInThreadPool(next.header)) return
     const { bytes, bytePosition, header } = next
     try {
       const section = openSection(header, bytes, bytePosition, this.#options.verifyCrc)
       if (!(section instanceof Promise)) return
       section.catch(() => {})
-      this.#ahead = { cursor, generation: cursor.state.generation, bytes, bytePosition, section }
+      this.#openedAhead = { cursor, generation: cursor.state.generation, bytes, bytePosition, section }
     } catch {
       // The corruption is reported when the batch is delivered.
     }
@@ -307,7 +308,7 @@ export class Delivery<K, V> {
     this.#ready.push(cursor)
   }
 
-  #checkClosed(): boolean {
+  #isClosedOrThrow(): boolean {
     if (this.#closed === null) return false
     if (this.#closed.error !== null) throw this.#closed.error
     return true

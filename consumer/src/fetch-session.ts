@@ -25,7 +25,7 @@ export class FetchSession {
   readonly #handlers: SessionHandlers
   readonly #stream: FetchStream
   #isScheduled = false
-  #isFull = false
+  #isWriteBufferFull = false
   hasResponded = false
   readonly openedMs: number = performance.now()
 
@@ -39,7 +39,7 @@ export class FetchSession {
       onData: (data) => handlers.onData(this, data),
       onEnd: (error) => handlers.onEnd(this, error),
       onDrain: () => {
-        this.#isFull = false
+        this.#isWriteBufferFull = false
         this.schedule()
       },
     })
@@ -49,8 +49,9 @@ export class FetchSession {
     return this.#stream.receivedBytes
   }
 
+  /** Sends the pending commands in a microtask, unless the stream's write buffer is full. */
   schedule(): void {
-    if (this.#isScheduled || this.#isFull) return
+    if (this.#isScheduled || this.#isWriteBufferFull) return
     this.#isScheduled = true
     queueMicrotask(() => {
       this.#isScheduled = false
@@ -64,12 +65,12 @@ export class FetchSession {
   }
 
   #send(): void {
-    if (this.#stream.ended || this.#isFull) return
+    if (this.#stream.ended || this.#isWriteBufferFull) return
     const commands = this.#handlers.drain(this)
     if (commands === null) return
     const { starts, credits, stops } = commands
     if (starts.length + credits.length + stops.length === 0) return
     const bytes = starts.length * START_BYTES + (credits.length + stops.length) * COMMAND_BYTES
-    this.#isFull = !this.#stream.write(commands, bytes)
+    this.#isWriteBufferFull = !this.#stream.write(commands, bytes)
   }
 }

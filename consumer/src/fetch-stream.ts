@@ -21,7 +21,7 @@ export interface FetchStreamHandlers {
   readonly onData: (data: readonly stratalog.v1.FetchData.$Properties[]) => void
   /** Called once, unless the stream is closed locally. Null means that the broker ended it cleanly. */
   readonly onEnd: (error: StratalogError | null) => void
-  /** See BrokerStream. */
+  /** Called when the stream can accept writes again; see BrokerStream. */
   readonly onDrain?: () => void
 }
 
@@ -79,7 +79,7 @@ export class FetchStream {
     return this.#stream.ended
   }
 
-  /** See BrokerStream. */
+  /** Sends a request. Returns false if the caller should wait for `onDrain`; see BrokerStream. */
   write(request: FetchRequest, bytes: number): boolean {
     const { starts, credits, stops } = request
     for (const { handle } of starts ?? []) this.#pendingStarts.add(handle ?? 0)
@@ -96,7 +96,7 @@ export class FetchStream {
     return true
   }
 
-  /** See BrokerStream. */
+  /** Closes the stream and its data connection. For the options, see BrokerStream. */
   close(options: { readonly discardConnection?: boolean } = {}): void {
     this.#dataConnection?.close()
     this.#stream.close(options)

@@ -130,18 +130,18 @@ export class Fetcher {
     this.#isAttaching = true
     do {
       this.#mustAttachAgain = false
-      const due = this.#detached().filter((partition) => this.#waitMs(partition) === 0)
+      const due = this.#detachedPartitions().filter((partition) => this.#remainingBackoffMs(partition) === 0)
       if (due.length > 0) await this.#attachRound(due)
     } while (this.#mustAttachAgain && !this.#closing.signal.aborted)
     this.#isAttaching = false
     this.#scheduleRetry()
   }
 
-  #detached(): PartitionState[] {
+  #detachedPartitions(): PartitionState[] {
     return this.#options.core.partitions.filter((partition) => partition.phase === 'detached')
   }
 
-  #waitMs(partition: PartitionState): number {
+  #remainingBackoffMs(partition: PartitionState): number {
     return Math.max(0, (this.#failures.get(partition)?.dueMs ?? 0) - performance.now())
   }
 
@@ -155,7 +155,7 @@ export class Fetcher {
     if (this.#closing.signal.aborted) return
     if (this.#retryTimer !== null) clearTimeout(this.#retryTimer)
     this.#retryTimer = null
-    const waits = this.#detached().map((partition) => this.#waitMs(partition))
+    const waits = this.#detachedPartitions().map((partition) => this.#remainingBackoffMs(partition))
     if (waits.length === 0) return
     this.#retryTimer = setTimeout(() => this.attachDetached(), Math.ceil(Math.min(...waits)))
   }
@@ -163,9 +163,9 @@ export class Fetcher {
   async #attachRound(due: readonly PartitionState[]): Promise<void> {
     const { metadata } = this.#options.client
     const { signal } = this.#closing
-    const stale = new Set(due.filter((partition) => this.#failures.has(partition)).map(({ topic }) => topic))
+    const staleTopics = new Set(due.filter((partition) => this.#failures.has(partition)).map(({ topic }) => topic))
     try {
-      if (stale.size > 0) await metadata.refresh([...stale], { signal })
+      if (staleTopics.size > 0) await metadata.refresh([...staleTopics], { signal })
     } catch (error) {
       for (const partition of due) this.#onLookupError(partition, error)
       return
@@ -228,7 +228,7 @@ export class Fetcher {
         this.#failures.delete(partition)
         this.#silentBrokers.onResponse(partition)
       } else {
-        this.#onHandleError(partition, error)
+        this.#onPartitionError(partition, error)
       }
       if (redirect !== undefined) this.#replicas.redirect(partition, redirect)
       hasRedirects ||= redirect !== undefined
@@ -236,7 +236,7 @@ export class Fetcher {
     if (hasRedirects) this.attachDetached()
   }
 
-  #onHandleError(partition: PartitionState, detail: stratalog.v1.ErrorDetail.$Properties): void {
+  #onPartitionError(partition: PartitionState, detail: stratalog.v1.ErrorDetail.$Properties): void {
     const { metadata } = this.#options.client
     const { topic, partition: number } = partition
     const error = fromErrorDetail(detail, { topic, partition: number })

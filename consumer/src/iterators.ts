@@ -19,7 +19,7 @@ const BATCH_CHANNEL = tracingChannel<unknown, BatchTrace>('stratalog:consumer:ba
 class BatchTracer<K, V> {
   #trace: BatchTrace | null = null
 
-  follow(next: Promise<IteratorResult<ConsumerBatch<K, V>, undefined>>): typeof next {
+  traceNext(next: Promise<IteratorResult<ConsumerBatch<K, V>, undefined>>): typeof next {
     if (!isTraced(BATCH_CHANNEL)) return next
     return next.then((result) => {
       if (result.done !== true) this.#begin({ batch: result.value })
@@ -56,7 +56,7 @@ export class BatchIterator<K, V> extends PullIterator<K, V, ConsumerBatch<K, V>>
 
   override next(): Promise<IteratorResult<ConsumerBatch<K, V>, undefined>> {
     this.#tracer.end('processed')
-    return this.#tracer.follow(super.next())
+    return this.#tracer.traceNext(super.next())
   }
 
   override return(): Promise<IteratorResult<ConsumerBatch<K, V>, undefined>> {
@@ -66,7 +66,7 @@ export class BatchIterator<K, V> extends PullIterator<K, V, ConsumerBatch<K, V>>
 
   protected override nextOf(cursor: PartitionCursor<K, V>, delivery: Delivery<K, V>): ConsumerBatch<K, V> | null {
     if (cursor.state.returned.size > 0) return returnedBatch(cursor)
-    return delivery.wholeBatch(cursor)
+    return delivery.takeRemainingBatch(cursor)
   }
 }
 

@@ -17,10 +17,10 @@ export function outOfRangeError(
   { logStartOffset, visibleEnd }: PartitionBounds,
   cause?: StratalogError,
 ): StratalogError {
-  let why = cause?.message ?? 'the log was truncated and written again since it was read'
-  if (asked < logStartOffset) why = 'those records have been deleted'
-  else if (asked > visibleEnd) why = 'nothing has been written there yet, or the log was truncated'
-  const text = `offset ${asked} of ${topic}-${partition} is outside the valid range ${logStartOffset}..${visibleEnd}: ${why}`
+  let reason = cause?.message ?? 'the log was truncated and written again since it was read'
+  if (asked < logStartOffset) reason = 'those records have been deleted'
+  else if (asked > visibleEnd) reason = 'nothing has been written there yet, or the log was truncated'
+  const text = `offset ${asked} of ${topic}-${partition} is outside the valid range ${logStartOffset}..${visibleEnd}: ${reason}`
   const bounds = { logStartOffset: String(logStartOffset), visibleEnd: String(visibleEnd) }
   const metadata = { ...cause?.metadata, asked: String(asked), ...bounds }
   return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, cause, metadata })

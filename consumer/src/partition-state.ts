@@ -42,6 +42,7 @@ export interface PartitionBounds {
  */
 export interface FetchedSlice {
   readonly bytes: Buffer | null
+  /** The position in `bytes` of the next batch to take. */
   cursor: number
   readonly nextOffset: number
   readonly servingEpoch: number
@@ -72,7 +73,7 @@ export interface PartitionStart extends TopicPartition {
   /** 16 bytes. */
   readonly topicId: Uint8Array
   readonly offset: number
-  /** Exclusive; null = never. */
+  /** The offset at which reading ends (exclusive); null = it never ends. */
   readonly endOffset: number | null
   readonly bounds: PartitionBounds
   /** Leader epoch of the record before `offset`, or a later epoch, if known. Used to detect log truncation. */
@@ -117,9 +118,9 @@ export class PartitionState {
   outstandingBytes = 0
   bufferedBytes = 0
   /** Whether the partition counts among those that share `prefetchBytesMax`. */
-  isSharing = false
+  sharesPrefetchBudget = false
   /** Set after a corrupt batch has arrived. From then on, the leader verifies batches before it sends them. */
-  isSuspect = false
+  hasReceivedCorruptBatch = false
   readonly queue: FetchedSlice[] = []
   taken: TakenBatch | null = null
   failure: StratalogError | null = null
@@ -146,7 +147,7 @@ export class PartitionState {
     return this.endOffset !== null && this.position >= this.endOffset
   }
 
-  /** Whether all records up to the requested end are delivered, including those that were put back. */
+  /** Whether all records up to the requested end are delivered, including returned items. */
   get ended(): boolean {
     return this.reachedEnd && this.returned.size === 0
   }

@@ -59,22 +59,22 @@ export type ResolvedPosition =
   | { readonly kind: 'offset'; readonly offset: number }
   | { readonly kind: 'timestamp'; readonly timestampMs: number }
 
-/** Errors: INVALID_REQUEST naming what is missing or wrong. */
+/** Resolves a partition's start position. Errors: INVALID_REQUEST naming what is missing or wrong. */
 export function startOf(assignment: PartitionAssignment, from: StartPosition | undefined): ResolvedPosition {
   const name = `${assignment.topic}-${assignment.partition}`
   if (assignment.offset !== undefined) return offsetPosition(assignment.offset, `offset of ${name}`)
   if (from === undefined) {
     throw invalid(`from is missing: specify where to start ${name} ('earliest', 'latest', an offset or a timestamp)`)
   }
-  if (onlyNameOf(from) === 'offsets') return offsetOf(assignment, (from as ByPartition).offsets, 'from')
+  if (singleKeyOf(from) === 'offsets') return offsetOf(assignment, (from as ByPartition).offsets, 'from')
   return resolvePosition(from as Position, 'from')
 }
 
-/** @returns null = never. Errors: INVALID_REQUEST. */
+/** Resolves a partition's end position; null if reading never ends. Errors: INVALID_REQUEST. */
 export function endOf(assignment: TopicPartition, until: EndPosition | undefined): ResolvedPosition | null {
   if (until === undefined) return null
   if (until === 'end') return { kind: 'latest' }
-  const name = onlyNameOf(until)
+  const name = singleKeyOf(until)
   if (name === 'offsets') return offsetOf(assignment, (until as ByPartition).offsets, 'until')
   if (name === 'offset' || name === 'timestamp') return resolvePosition(until as Position, 'until')
   throw invalid(`until is ${JSON.stringify(until)}; it must be 'end', {offset}, {timestamp} or {offsets}`)
@@ -83,7 +83,7 @@ export function endOf(assignment: TopicPartition, until: EndPosition | undefined
 /** Errors: INVALID_REQUEST naming the field. */
 export function resolvePosition(position: Position, field: string): ResolvedPosition {
   if (position === 'earliest' || position === 'latest') return { kind: position }
-  const name = onlyNameOf(position)
+  const name = singleKeyOf(position)
   if (name === 'offset') return offsetPosition((position as { offset: number }).offset, `${field}.offset`)
   if (name === 'timestamp')
     return timestampPosition((position as { timestamp: Instant }).timestamp, `${field}.timestamp`)
@@ -97,7 +97,7 @@ export function invalid(message: string): StratalogError {
 type ByPartition = Extract<StartPosition, { readonly offsets: OffsetsByPartition }>
 
 /** Returns the single property name of a position object; null for a string, or for several, conflicting properties. */
-export function onlyNameOf(position: unknown): string | null {
+export function singleKeyOf(position: unknown): string | null {
   if (typeof position !== 'object' || position === null) return null
   const names = Object.entries(position).flatMap(([name, value]) => (value === undefined ? [] : [name]))
   return names.length === 1 ? names[0]! : null

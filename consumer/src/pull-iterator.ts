@@ -2,8 +2,8 @@
  * Base class of the record and batch iterators: waiting, ending and aborting.
  *
  * Reading buffered records uses only microtasks, which would starve sockets and timers until the buffers are empty.
- * After YIELD_INTERVAL_MS without waiting, an iterator therefore yields to the event loop. Overlapping calls of `next()` resolve
- * in order.
+ * After YIELD_INTERVAL_MS without waiting, an iterator therefore yields to the event loop. Overlapping calls of
+ * `next()` resolve in order.
  *
  * `next()` marks earlier items as processed. By default in a group, `return()` does not, because JavaScript calls it
  * for `throw` as well as for `break` and `return`.
@@ -75,7 +75,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   #pulling: Promise<IteratorResult<T, undefined>> | null = null
   #done = false
   #aborted = false
-  #calls = 0
+  #callCount = 0
   #turnStartedMs = 0
 
   constructor(source: PullSource<K, V>, options: IterationOptions) {
@@ -94,7 +94,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   /** Returns the next item of the held cursor's batch; null if none can be delivered. */
   protected abstract nextOf(cursor: PartitionCursor<K, V>, delivery: Delivery<K, V>): T | null
 
-  /** Errors: CANCELLED, CLIENT_CLOSED, and the partition's, such as OFFSET_OUT_OF_RANGE or CORRUPT_MESSAGE. */
+  /** Errors: CANCELLED, CLIENT_CLOSED, and partition errors such as OFFSET_OUT_OF_RANGE or CORRUPT_MESSAGE. */
   next(): Promise<IteratorResult<T, undefined>> {
     if (this.#tracked.length > 0) {
       for (const item of this.#tracked) item.finish()
@@ -102,7 +102,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     }
     if (!this.#hasBegun) this.#begin()
     if (this.#pulling === null && this.#cursor !== null && !this.#aborted && !this.#isClockCheckDue()) {
-      const item = this.#nextHeld(this.#cursor)
+      const item = this.#nextFromHeldCursor(this.#cursor)
       if (item instanceof Error) {
         this.#finish()
         return Promise.reject(item)
@@ -164,7 +164,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
           this.#finish()
           return { done: true, value: undefined }
         }
-        const item = this.#nextHeld(cursor)
+        const item = this.#nextFromHeldCursor(cursor)
         if (item instanceof Error) throw item
         if (item !== null) return { done: false, value: item }
       }
@@ -190,7 +190,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   }
 
   /** Returns the next item, an error that ends the iteration, or null after releasing the cursor. */
-  #nextHeld(cursor: PartitionCursor<K, V>): T | Error | null {
+  #nextFromHeldCursor(cursor: PartitionCursor<K, V>): T | Error | null {
     try {
       const item = this.nextOf(cursor, this.#source.delivery)
       const { observer } = this.#source
@@ -208,7 +208,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     } catch (error) {
       if (!isStratalogError(error)) throw error
       this.#cursor = null
-      return this.#source.delivery.damaged(cursor, error)
+      return this.#source.delivery.failCorruptBatch(cursor, error)
     }
   }
 
@@ -222,6 +222,8 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
   }
 
   #isClockCheckDue(): boolean {
-    return ++this.#calls % CALLS_PER_CLOCK_CHECK === 0 && performance.now() - this.#turnStartedMs >= YIELD_INTERVAL_MS
+    return (
+      ++this.#callCount % CALLS_PER_CLOCK_CHECK === 0 && performance.now() - this.#turnStartedMs >= YIELD_INTERVAL_MS
+    )
   }
 }

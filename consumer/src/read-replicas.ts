@@ -28,7 +28,7 @@ export class ReadReplicas {
   readonly #routes = new Map<PartitionState, Route>()
 
   /**
-   * @param rack empty for none.
+   * @param rack the consumer's rack; empty if it has none.
    * @param onFallbackEnd called when the partition should be re-attached, so that its leader can redirect it again.
    */
   constructor(rack: string, onFallbackEnd: (partition: PartitionState) => void) {

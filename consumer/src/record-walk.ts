@@ -26,7 +26,7 @@ export class RecordWalk<K, V> {
     }
   }
 
-  /** null = there are no more. Errors: CORRUPT_MESSAGE. */
+  /** Returns the next record; null if there are no more. Errors: CORRUPT_MESSAGE. */
   next(): ConsumerRecord<K, V> | null {
     for (;;) {
       const view = this.#nextView()
@@ -34,7 +34,7 @@ export class RecordWalk<K, V> {
       if (view.offset < this.#expectedOffset) continue
       this.#expectedOffset = view.offset + 1
       const record = new ConsumerRecord(this.#options, view)
-      if (!this.#mayBeSkipped || this.#readable(record)) return record
+      if (!this.#mayBeSkipped || this.#tryDeserialize(record)) return record
     }
   }
 
@@ -46,7 +46,7 @@ export class RecordWalk<K, V> {
     }
   }
 
-  #readable(record: ConsumerRecord<K, V>): boolean {
+  #tryDeserialize(record: ConsumerRecord<K, V>): boolean {
     try {
       void record.key
       void record.value

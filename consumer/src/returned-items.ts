@@ -11,7 +11,7 @@ export class ReturnedItems<T> {
     return this.#byOffset.size
   }
 
-  /** null = there is none. */
+  /** The lowest offset; null if there are no items. */
   get firstOffset(): number | null {
     return this.#sorted().at(-1) ?? null
   }

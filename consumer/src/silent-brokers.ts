@@ -1,6 +1,7 @@
 /**
  * Detects unresponsive brokers and partitions. A session that receives no response for the stall timeout is closed.
  * Much earlier, after a second or two of silence, the client checks whether the session's partitions have a new leader.
+ * A session is the fetch stream to one broker, and a partition is attached to the session that fetches it.
  */
 import { afterReading, type Client, DOUBT_SILENCE_MS, formatAddress } from '@stratalog/client'
 import { FetchSession } from './fetch-session.ts'

@@ -17,6 +17,7 @@ export interface PartitionRequest extends TopicPartition {
 }
 
 export interface PlannedPartition extends Omit<PartitionStart, 'topicId'> {
+  /** Set if the requested offset (`from`) was out of range, and the policy chose another one. */
   readonly reset: { readonly from: number; readonly error: StratalogError } | null
 }
 
@@ -35,7 +36,7 @@ export async function planStart(...args: Parameters<typeof planEach>): Promise<P
  * @returns a plan or an error per partition, in order: OFFSET_OUT_OF_RANGE under policy `fail`, and broker errors.
  */
 export async function planEach(
-  brokers: OffsetLookup,
+  offsetLookup: OffsetLookup,
   requests: readonly PartitionRequest[],
   policy: OutOfRangePolicy,
   signal: AbortSignal | undefined,
@@ -51,7 +52,7 @@ export async function planEach(
     start: addTimeQuery(request, request.start),
     end: addTimeQuery(request, request.end),
   }))
-  const results = await brokers.listOffsets(queries, { signal })
+  const results = await offsetLookup.listOffsets(queries, { signal })
   invariant(results.length === queries.length, 'every query has a result')
   return requests.map((request, index) => {
     const { bounds, start, end } = indexes[index]!
@@ -63,8 +64,9 @@ export async function planEach(
 }
 
 /**
- * @param latest the result with the bounds of the log.
- * @param startTime the result for the start timestamp.
+ * Plans one partition from the results of its offset queries.
+ * @param latest the result of the `latest` query, which includes the bounds of the log.
+ * @param startTime the result of the query for the start timestamp; null if the start is not a timestamp.
  */
 function planOne(
   { topic, partition, start, end, latestOffset }: PartitionRequest,

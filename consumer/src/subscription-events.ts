@@ -12,8 +12,9 @@ export interface StalledEvent {
   readonly error: StratalogError
 }
 
-/** The out-of-range policy moved a partition. */
+/** A partition's position was out of range, and the out-of-range policy has reset it. */
 export interface ResetEvent extends TopicPartition {
+  /** The offset that was out of range. */
   readonly from: number
   /** Offset at which reading continues. */
   readonly to: number
@@ -50,6 +51,7 @@ export interface SubscriptionEvents {
  */
 export interface HandlerStalledEvent extends TopicPartition {
   readonly offset: number
+  /** How long the record has been in processing or waiting. */
   readonly forMs: number
 }
 

@@ -151,7 +151,7 @@ class Schedule {
 
   #flush(): void {
     const commands = this.#state.drain(this.#session)
-    if (commands !== null) this.#leader.handle(commands)
+    if (commands !== null) this.#leader.applyCommands(commands)
   }
 }
 

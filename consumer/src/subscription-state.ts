@@ -33,8 +33,9 @@ export interface SubscriptionLimits {
   readonly isolation?: Isolation | undefined
 }
 
-/** Called synchronously; must be cheap. */
+/** Callbacks of the state machine. They are called synchronously and must be cheap. */
 export interface SubscriptionHooks {
+  /** Called when there are commands to send on a session, which is the fetch stream to one broker. */
   readonly onCommands: (sessionId: number) => void
   /** Called when the partition has something to deliver, or has ended. */
   readonly onReady: (partition: PartitionState) => void
@@ -107,10 +108,10 @@ export class SubscriptionState {
   remove(partition: PartitionState): void {
     const index = this.#partitions.indexOf(partition)
     invariant(index >= 0, 'only a known partition is removed')
-    this.#stop(partition)
+    this.#sendStop(partition)
     this.#partitions.splice(index, 1)
     this.#discard(partition)
-    this.#release(partition, 'removed')
+    this.#releaseHandle(partition, 'removed')
     this.#hooks.onReady(partition)
   }
 
@@ -124,14 +125,15 @@ export class SubscriptionState {
     if (partition.deliverable || partition.taken !== null) this.#hooks.onReady(partition)
   }
 
-  /** Sets whether only returned items are delivered; fetching continues. */
-  setOnlyReturned(partition: PartitionState, isLimited: boolean): void {
-    partition.onlyReturned = isLimited
+  /** Sets whether delivery is limited to the items that `returnItem` has put back; fetching continues. */
+  setOnlyReturned(partition: PartitionState, onlyReturned: boolean): void {
+    partition.onlyReturned = onlyReturned
     if (partition.deliverable || partition.taken !== null) this.#hooks.onReady(partition)
   }
 
   /**
-   * Queues the item at which a loop exited for redelivery, unless there was a seek.
+   * Puts back a record or batch for redelivery, because the application's loop exited without processing it. Does
+   * nothing if there was a seek since it was delivered.
    * @param offset the offset of the item's first record.
    */
   returnItem(partition: PartitionState, generation: number, offset: number, item: ReturnedItem): void {
@@ -158,7 +160,7 @@ export class SubscriptionState {
       creditBytes,
       lastEpoch: partition.lastEpoch,
       endOffset: partition.endOffset ?? 0,
-      checksCrc: this.#limits.verifyCrc === true && !partition.isSuspect,
+      checksCrc: this.#limits.verifyCrc === true && !partition.hasReceivedCorruptBatch,
       ...isolationField(this.#limits.isolation ?? 'committed'),
       ...placement,
     })
@@ -166,15 +168,15 @@ export class SubscriptionState {
 
   /** Ends the handle of an attached partition. Buffered data is kept. */
   detach(partition: PartitionState): void {
-    this.#stop(partition)
-    this.#release(partition, 'detached')
+    this.#sendStop(partition)
+    this.#releaseHandle(partition, 'detached')
   }
 
   /** Detaches the partitions of a lost stream and returns them. Buffered data is kept. */
   detachSession(sessionId: number): PartitionState[] {
     this.#outbox.drop(sessionId)
     const lost = this.#partitions.filter((partition) => partition.sessionId === sessionId)
-    for (const partition of lost) this.#release(partition, 'detached')
+    for (const partition of lost) this.#releaseHandle(partition, 'detached')
     return lost
   }
 
@@ -191,7 +193,7 @@ export class SubscriptionState {
     const partition = this.#byHandle.get(data.handle ?? 0)
     if (partition === undefined) return null
     if (data.error) {
-      this.#release(partition, 'detached')
+      this.#releaseHandle(partition, 'detached')
       return { partition, error: data.error }
     }
     partition.bounds = {
@@ -200,7 +202,7 @@ export class SubscriptionState {
       visibleEnd: data.visibleEnd ?? 0,
     }
     if (typeof data.readReplica === 'number') {
-      this.#release(partition, 'detached')
+      this.#releaseHandle(partition, 'detached')
       return { partition, error: null, redirect: { brokerId: data.readReplica, leaderEpoch: data.leaderEpoch ?? 0 } }
     }
     const nextOffset = Math.max(partition.fetchPosition, data.nextOffset ?? 0)
@@ -222,8 +224,8 @@ export class SubscriptionState {
       partition.fetchPosition = partition.endOffset
     }
     if (partition.fetchedAll) {
-      if (data.endReached !== true) this.#stop(partition)
-      this.#release(partition, 'complete')
+      if (data.endReached !== true) this.#sendStop(partition)
+      this.#releaseHandle(partition, 'complete')
     }
     this.#advanceAndNotify(partition)
     return { partition, error: null }
@@ -231,7 +233,7 @@ export class SubscriptionState {
 
   /**
    * Takes the next complete batch of a deliverable partition; null if only its failure is left. The caller advances
-   * `position` while it delivers records, and then calls `finish`, or `failHere` after an error.
+   * `position` while it delivers records, and then calls `finish`, or `failNow` after an error.
    *
    * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE.
    */
@@ -284,15 +286,15 @@ export class SubscriptionState {
 
   /** Ends the handle, drops buffered data and clears any failure. */
   beginSeek(partition: PartitionState): void {
-    this.#stop(partition)
+    this.#sendStop(partition)
     this.#discard(partition)
-    this.#release(partition, 'resolving')
+    this.#releaseHandle(partition, 'resolving')
     partition.lastEpoch = -1
   }
 
   /**
    * Completes a seek once its offset is known.
-   * @param isSymbolic see PartitionStart.
+   * @param isSymbolic whether the offset was resolved from a position such as `earliest`; see PartitionStart.
    */
   endSeek(partition: PartitionState, offset: number, isSymbolic = false): void {
     invariant(partition.phase === 'resolving', () => `end of a seek of a ${partition.phase} partition`)
@@ -314,20 +316,20 @@ export class SubscriptionState {
     partition.queue.push({ bytes: null, cursor: 0, nextOffset: offset, servingEpoch: -1 })
     partition.fetchPosition = offset
     partition.lastEpoch = -1
-    if (partition.fetchedAll) this.#release(partition, 'complete')
+    if (partition.fetchedAll) this.#releaseHandle(partition, 'complete')
     this.#advanceAndNotify(partition)
   }
 
   /** Fails the partition. The error is thrown after the buffered records, and again by each iteration until a seek. */
   fail(partition: PartitionState, error: StratalogError): void {
-    this.#stop(partition)
-    this.#release(partition, 'failed')
+    this.#sendStop(partition)
+    this.#releaseHandle(partition, 'failed')
     partition.failure = error
     this.#hooks.onReady(partition)
   }
 
   /** Fails the partition immediately and drops its buffered records. */
-  failHere(partition: PartitionState, error: StratalogError): void {
+  failNow(partition: PartitionState, error: StratalogError): void {
     partition.queue.length = 0
     partition.bufferedBytes = 0
     partition.taken = null
@@ -340,16 +342,16 @@ export class SubscriptionState {
    * @returns false, without changing anything, if that was already tried.
    */
   fetchAgain(partition: PartitionState): boolean {
-    if (this.#limits.verifyCrc !== true || partition.isSuspect) return false
-    partition.isSuspect = true
-    this.#stop(partition)
+    if (this.#limits.verifyCrc !== true || partition.hasReceivedCorruptBatch) return false
+    partition.hasReceivedCorruptBatch = true
+    this.#sendStop(partition)
     partition.queue.length = 0
     partition.bufferedBytes = 0
     partition.taken = null
     partition.failure = null
     partition.fetchPosition = partition.position
     partition.lastEpoch = -1
-    this.#release(partition, 'detached')
+    this.#releaseHandle(partition, 'detached')
     this.#hooks.onDetached()
     return true
   }
@@ -368,11 +370,11 @@ export class SubscriptionState {
 
   /** For tests. Errors: InvariantError if a rule of this file is broken. */
   checkInvariants(): void {
-    const sharing = this.#partitions.filter((partition) => partition.isSharing)
+    const sharing = this.#partitions.filter((partition) => partition.sharesPrefetchBudget)
     invariant(sharing.length === this.#sharingCount, 'the count of sharing partitions is wrong')
     for (const partition of this.#partitions) {
       const isIdle = partition.bufferedBytes === 0 && (partition.phase === 'complete' || partition.phase === 'failed')
-      invariant(partition.isSharing !== isIdle, 'isSharing does not match the partition state')
+      invariant(partition.sharesPrefetchBudget !== isIdle, 'isSharing does not match the partition state')
       let buffered = 0
       for (const slice of partition.queue) buffered += slice.bytes === null ? 0 : slice.bytes.length - slice.cursor
       invariant(buffered === partition.bufferedBytes, 'bufferedBytes does not match the queue')
@@ -393,7 +395,7 @@ export class SubscriptionState {
   }
 
   /** Releases the handle and its credit locally, without notifying the broker. */
-  #release(partition: PartitionState, phase: Exclude<PartitionPhase, 'attached'>): void {
+  #releaseHandle(partition: PartitionState, phase: Exclude<PartitionPhase, 'attached'>): void {
     if (partition.handle !== null) this.#byHandle.delete(partition.handle)
     partition.handle = null
     partition.sessionId = null
@@ -409,12 +411,12 @@ export class SubscriptionState {
   #updateSharingCount(partition: PartitionState): void {
     const { phase, bufferedBytes } = partition
     const isSharing = bufferedBytes > 0 || !IDLE_PHASES.has(phase)
-    if (isSharing === partition.isSharing) return
-    partition.isSharing = isSharing
+    if (isSharing === partition.sharesPrefetchBudget) return
+    partition.sharesPrefetchBudget = isSharing
     this.#sharingCount += isSharing ? 1 : -1
   }
 
-  #stop(partition: PartitionState): void {
+  #sendStop(partition: PartitionState): void {
     const { handle, sessionId } = partition
     if (handle !== null && sessionId !== null) this.#outbox.stop(sessionId, handle)
   }

@@ -18,7 +18,7 @@ import type { SubscriptionEvents } from './subscription-events.ts'
 import type { SubscriptionState } from './subscription-state.ts'
 import { UnreadNotice } from './unread-watch.ts'
 
-/** How long one record may be processed before unread partitions are reported. In a group this is an option. */
+/** How long one record may be processed before unread partitions are reported. Only groups can configure it. */
 const MAX_PROCESSING_TIME_MS = 300_000
 const READABLE_RECORDS_MAX = 256
 
@@ -29,7 +29,7 @@ export interface SubscriptionPartition extends PlannedPartition {
 export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V, SubscriptionEvents> {
   readonly #onClosed: () => void
   readonly #stopListening: () => void
-  readonly #unread: UnreadNotice
+  readonly #unreadNotice: UnreadNotice
   /**
    * Whether any loop has used `onLeave: 'again'`. From then on all loops are tracked, because any later loop may
    * receive the redelivered record.
@@ -50,7 +50,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
     this.#onClosed = onClosed
     for (const planned of partitions) this.core.add(planned)
     this.fetcher.start()
-    this.#unread = new UnreadNotice({
+    this.#unreadNotice = new UnreadNotice({
       client,
       group: null,
       partitions: () => this.assignment,
@@ -110,7 +110,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
     if (this.closed) return
     super.end(error)
     this.#stopListening?.()
-    this.#unread.stop()
+    this.#unreadNotice.stop()
     this.#onClosed()
   }
 
@@ -124,7 +124,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
   }
 }
 
-interface ReadAhead {
+interface BufferedRecord {
   readonly state: PartitionState
   readonly generation: number
   readonly item: { readonly offset: number }
@@ -138,7 +138,7 @@ function recordStream<K, V>(
 ): Readable {
   const { observer } = source
   /** The records in the stream's buffer and the one before them, which the application is processing. */
-  const ahead: ReadAhead[] = []
+  const buffered: BufferedRecord[] = []
   const records = new RecordIterator<K, V>(
     {
       ...source,
@@ -146,16 +146,16 @@ function recordStream<K, V>(
         ...(observer?.isDoneWhenLeft === undefined ? {} : { isDoneWhenLeft: observer.isDoneWhenLeft }),
         track(state, item) {
           // A record iterator yields only records.
-          ahead.push({ state, generation: state.generation, item: item as ConsumerRecord<K, V> })
-          while (ahead.length > stream.readableLength + 2) ahead.shift()
+          buffered.push({ state, generation: state.generation, item: item as ConsumerRecord<K, V> })
+          while (buffered.length > stream.readableLength + 2) buffered.shift()
           return observer?.track(state, item) ?? null
         },
       },
     },
     { ...options, onLeave: 'done' },
   )
-  const returnLast = (count: number): void => {
-    for (const { state, generation, item } of count === 0 ? [] : ahead.splice(-count)) {
+  const putBackLast = (count: number): void => {
+    for (const { state, generation, item } of count === 0 ? [] : buffered.splice(-count)) {
       subscriptionState.returnItem(state, generation, item.offset, { item, dismiss: () => {} })
     }
   }
@@ -163,7 +163,7 @@ function recordStream<K, V>(
     for (;;) {
       const { done, value } = await records.next()
       if (done) stream.push(null)
-      else if (stream.destroyed) returnLast(1)
+      else if (stream.destroyed) putBackLast(1)
       else if (stream.push(value)) continue
       return
     }
@@ -175,7 +175,7 @@ function recordStream<K, V>(
       fill().catch((error: Error) => this.destroy(error))
     },
     destroy(error, callback) {
-      returnLast(this.readableLength + (options.onLeave === 'again' && !this.readableEnded ? 1 : 0))
+      putBackLast(this.readableLength + (options.onLeave === 'again' && !this.readableEnded ? 1 : 0))
       records.return().then(() => callback(error), callback)
     },
   })

@@ -11,13 +11,16 @@ export interface UnreadNoticeOptions {
   /** null = manual assignment. */
   readonly group: string | null
   readonly partitions: () => readonly AssignedPartition[]
+  /** Whether the application is currently processing a record. */
   readonly isBusy: () => boolean
   readonly maxProcessingTimeMs: number
 }
 
 interface PartitionIdleState {
   position: number
+  /** How long records have been waiting without the position advancing. */
   unreadMs: number
+  /** The part of `unreadMs` since the application was last seen processing any record. */
   idleMs: number
   isReported: boolean
 }
@@ -32,7 +35,7 @@ const IDLE_MS = 60_000
 const NAMES_MAX = 10
 
 const PAUSED_HINT = 'They are paused: resume() them, or close the subscription.'
-const LEFT_HINT =
+const LOOP_EXITED_HINT =
   'A loop was left, or a stream of partitions() was not consumed: continue reading, or close the subscription.'
 const GROUP_HINT = ' Other members of the group get them when it is closed.'
 
@@ -62,7 +65,7 @@ export class UnreadNotice {
       client.notices.report({
         code: 'RECORDS_NOT_READ',
         message: `${subject} does not read ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${waiting} records wait`,
-        hint: `${unread.paused ? PAUSED_HINT : LEFT_HINT}${group === null ? '' : GROUP_HINT}`,
+        hint: `${unread.paused ? PAUSED_HINT : LOOP_EXITED_HINT}${group === null ? '' : GROUP_HINT}`,
         details: { group, partitions: names, waiting, paused: unread.paused },
       })
     }

@@ -10,28 +10,29 @@ import { get } from 'node:http'
 
 const TIMEOUT_MS = 3000
 
-const [what = 'livez', listen = process.env.STRATALOG_LISTEN || '127.0.0.1:9400'] = process.argv.slice(2)
+const [endpoint = 'livez', listen = process.env.STRATALOG_LISTEN || '127.0.0.1:9400'] = process.argv.slice(2)
 // A wildcard listen address is reached through loopback.
 const address = listen.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/, '[::1]:')
 
 try {
-  const status = await ask(get, `http://${address}/${what}`).catch(askByTls)
+  const status = await requestStatus(get, `http://${address}/${endpoint}`).catch(retryWithTls)
   if (status !== 200) fail(`it returned HTTP ${status}`)
 } catch (error) {
   fail(error.message || error.code)
 }
 
 /**
- * A broker that requires TLS closes plaintext connections. A probe on the same host need not verify the certificate.
+ * Repeats the probe over TLS if the connection was reset, because a broker that requires TLS closes plaintext
+ * connections. A probe on the same host need not verify the certificate.
  */
-async function askByTls(refusal) {
-  if (refusal.code !== 'ECONNRESET') throw refusal
+async function retryWithTls(plaintextError) {
+  if (plaintextError.code !== 'ECONNRESET') throw plaintextError
   const https = await import('node:https')
-  return await ask(https.get, `https://${address}/${what}`, { rejectUnauthorized: false })
+  return await requestStatus(https.get, `https://${address}/${endpoint}`, { rejectUnauthorized: false })
 }
 
 /** Resolves with the HTTP status. */
-function ask(send, url, options = {}) {
+function requestStatus(send, url, options = {}) {
   return new Promise((resolve, reject) => {
     const request = send(url, { ...options, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) }, (response) => {
       response.resume()

@@ -17,36 +17,36 @@ import { basename } from 'node:path'
 const INTERVAL_MS = 500
 const DEPTH_MAX = 12
 
-const MANAGER = /(^|[/\0 ])(npm|npx|pnpm|pnpx|yarn)(-cli)?(\.c?js)?([\0 ]|$)/
+const PACKAGE_MANAGER = /(^|[/\0 ])(npm|npx|pnpm|pnpx|yarn)(-cli)?(\.c?js)?([\0 ]|$)/
 const SHELL = /^(ba|da|a|k|z)?sh$|^busybox$/
 /** A shim script that a package manager has installed for a command. */
-const STAND_IN = /(^|\/)node_modules\/\.bin\/[^/]+$/
-/** These launchers forward signals unless they are killed. */
-const OURS = /(^|\/)(stratalog|bootstrap)\.mjs$/
+const SHIM_SCRIPT = /(^|\/)node_modules\/\.bin\/[^/]+$/
+/** Stratalog's own launchers. They forward signals unless they are killed. */
+const STRATALOG_LAUNCHER = /(^|\/)(stratalog|bootstrap)\.mjs$/
 
 /** Calls `onStopped` once if a launcher exits before this process. Does nothing if there is no launcher. */
 export function watchLauncher(onStopped) {
-  const launchers = process.platform === 'linux' ? launchersAbove() : parentBelowNpm()
+  const launchers = process.platform === 'linux' ? ancestorLaunchers() : parentIfStartedByNpm()
   if (launchers.length === 0) return
   const timer = setInterval(() => {
-    if (isWhole(launchers)) return
+    if (isChainIntact(launchers)) return
     clearInterval(timer)
     onStopped()
   }, INTERVAL_MS)
   timer.unref()
   process.on('SIGHUP', () => {
     clearInterval(timer)
-    // This listener has replaced the default action.
+    // Adding a listener disables the default action of SIGHUP, so exit here unless another listener handles it.
     if (process.listenerCount('SIGHUP') === 1) process.exit(129)
   })
 }
 
-function parentBelowNpm() {
+function parentIfStartedByNpm() {
   return process.env.npm_lifecycle_event === undefined ? [] : [process.ppid]
 }
 
 /** Process ids from the parent up to the last launcher. */
-function launchersAbove() {
+function ancestorLaunchers() {
   const launchers = []
   // A shell running a command line counts as a launcher only if npm started it.
   let shells = []
@@ -57,7 +57,11 @@ function launchersAbove() {
       const isShell = SHELL.test(basename(program))
       if (isShell && first === '-c') {
         shells.push(pid)
-      } else if (isShell ? STAND_IN.test(first) : MANAGER.test(line) || OURS.test(first) || OURS.test(second)) {
+      } else if (
+        isShell
+          ? SHIM_SCRIPT.test(first)
+          : PACKAGE_MANAGER.test(line) || STRATALOG_LAUNCHER.test(first) || STRATALOG_LAUNCHER.test(second)
+      ) {
         launchers.push(...shells, pid)
         shells = []
       } else {
@@ -70,8 +74,8 @@ function launchersAbove() {
   return launchers
 }
 
-/** A process is reparented when its parent exits. */
-function isWhole(launchers) {
+/** Whether all launchers are still running. If one exits, its child gets a different parent. */
+function isChainIntact(launchers) {
   try {
     return launchers.every((pid, i) => pid === (i === 0 ? process.ppid : parentOf(launchers[i - 1])))
   } catch {
@@ -79,7 +83,10 @@ function isWhole(launchers) {
   }
 }
 
-/** Parses the fields after the name (state, parent, ...). The name is in parentheses and may contain any character. */
+/**
+ * Returns the parent's process id, which is the second field after the process name. The name is in parentheses and may
+ * contain any character.
+ */
 function parentOf(pid) {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1])

@@ -18,21 +18,21 @@ process.env.UV_THREADPOOL_SIZE ??= '24'
 
 watchLauncher(() => process.kill(process.pid, 'SIGTERM'))
 
-const here = dirname(dirname(fileURLToPath(import.meta.url)))
+const packageDir = dirname(dirname(fileURLToPath(import.meta.url)))
 const fromSource = process.env.STRATALOG_FROM_SOURCE === '1'
-const installed = join(dirname(here), 'dist', 'deploy', 'src', 'main.js')
-const built = [join(here, 'dist', 'main.js'), installed].find(existsSync)
-const main = fromSource ? join(here, 'src', 'main.ts') : built
+const installed = join(dirname(packageDir), 'dist', 'deploy', 'src', 'main.js')
+const built = [join(packageDir, 'dist', 'main.js'), installed].find(existsSync)
+const main = fromSource ? join(packageDir, 'src', 'main.ts') : built
 const [major, minor] = process.versions.node.split('.').map(Number)
-const newEnough = major > 22 || (major === 22 && minor >= 18)
+const isNodeNewEnough = major > 22 || (major === 22 && minor >= 18)
 
 if (main === undefined || !existsSync(main)) {
-  stop('this checkout is not built', 'run: npm start (sets everything up) or npm run build')
-} else if (newEnough && !fromSource) {
+  reportNotRunnable('this checkout is not built', 'run: npm start (sets everything up) or npm run build')
+} else if (isNodeNewEnough && !fromSource) {
   await import(pathToFileURL(main).href)
 } else {
-  const node = newEnough ? process.execPath : packagedNode()
-  if (node !== null) handOver(node, fromSource ? ['--conditions=typescript-source', main] : [main])
+  const node = isNodeNewEnough ? process.execPath : packagedNode()
+  if (node !== null) runWithNode(node, fromSource ? ['--conditions=typescript-source', main] : [main])
 }
 
 function packagedNode() {
@@ -41,7 +41,7 @@ function packagedNode() {
     const manifest = createRequire(import.meta.url).resolve(`node-${platform}-${process.arch}/package.json`)
     return join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
   } catch {
-    stop(
+    reportNotRunnable(
       `Node ${process.versions.node} is too old`,
       'use Node 22.18 or later, or run `npm install node@24` in this project (`npm start` in a checkout of Stratalog)',
     )
@@ -49,16 +49,18 @@ function packagedNode() {
   }
 }
 
-function handOver(node, args) {
+function runWithNode(node, args) {
   const child = spawn(node, [...args, ...process.argv.slice(2)], { stdio: 'inherit' })
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-  child.once('error', (error) => stop(`cannot start ${node}: ${error.message}`, 'install the dependencies again'))
+  child.once('error', (error) =>
+    reportNotRunnable(`cannot start ${node}: ${error.message}`, 'install the dependencies again'),
+  )
   child.once('close', (status, signal) => {
     process.exitCode = signal === null ? status : 128 + constants.signals[signal]
   })
 }
 
-function stop(message, hint) {
+function reportNotRunnable(message, hint) {
   console.error(`error: NOT_RUNNABLE: ${message}\nhint: ${hint}`)
   process.exitCode = 1
 }

@@ -5,7 +5,7 @@ import type { SourceFile } from './tidy/source-tree.ts'
 export interface TestPart {
   readonly name: string
   readonly depth: number
-  /** Parts of paths, as for `npm test -- PATH`. Each must match a test file. */
+  /** Substrings of paths, as for `npm test -- PATH`. Each must match a test file. */
   readonly files: readonly string[]
 }
 

@@ -3,7 +3,7 @@
  *
  * Tests run from source, in two processes per core, because many of them wait for brokers and timers. Unit test files
  * share processes. Every other file runs in its own process, and the slowest start first.
- * `--quick` runs only unit tests. Other arguments select test files by a part of their path and leave the checks out.
+ * `--quick` runs only unit tests. Other arguments select test files by a substring of their path, and skip the checks.
  */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -33,7 +33,7 @@ const SLOWEST_COUNT = 10
  */
 const FILES_PER_BATCH = 70
 /** Directories and files whose tests simulate or start whole clusters. */
-const LONG =
+const SLOW_TEST_PATH =
   /\/(test|sim|mutants|scenarios|load|security-rollout)\/|run-workload|broker-lines|stratalog-system|idle-memory|checks\/packages\/installation|[/-](property|crash|burst)\b/
 
 const CHECKS: readonly { readonly name: string; readonly args: readonly string[] }[] = [
@@ -56,8 +56,8 @@ async function runTests(checks: typeof CHECKS, files: readonly SourceFile[]): Pr
         async () =>
           report(name, await runProgram(args, FILE_TIMEOUT_MS)),
     ),
-    ...batchesOf(files.filter(({ path }) => !LONG.test(path))).map((batch) => () => runBatch(batch)),
-    ...times.sort(files.filter(({ path }) => LONG.test(path))).map((path) => () => runFile(path)),
+    ...batchesOf(files.filter(({ path }) => !SLOW_TEST_PATH.test(path))).map((batch) => () => runBatch(batch)),
+    ...times.sort(files.filter(({ path }) => SLOW_TEST_PATH.test(path))).map((path) => () => runFile(path)),
   ]
   const results = await inParallel(jobs, 2 * availableParallelism())
   times.save()
@@ -83,11 +83,13 @@ async function runBatch(batch: readonly SourceFile[]): Promise<NamedResult> {
 
 const args = process.argv.slice(2)
 const quick = args.includes('--quick')
-const chosen = args.filter((arg) => !arg.startsWith('--'))
+const pathFilters = args.filter((arg) => !arg.startsWith('--'))
 const files = readTestFiles()
-  .filter(({ path }) => !(quick && LONG.test(path)))
-  .filter(({ path }) => (chosen.length === 0 ? !LONG_ONLY.test(path) : chosen.some((part) => path.includes(part))))
+  .filter(({ path }) => !(quick && SLOW_TEST_PATH.test(path)))
+  .filter(({ path }) =>
+    pathFilters.length === 0 ? !LONG_ONLY.test(path) : pathFilters.some((part) => path.includes(part)),
+  )
 
 await prepareEnvironment(TEST_SEED)
-const results = await runTests(chosen.length === 0 ? CHECKS : [], files)
+const results = await runTests(pathFilters.length === 0 ? CHECKS : [], files)
 reportTotals(results, `TEST_SEED=${TEST_SEED} TEST_DEPTH=${TEST_DEPTH}`)

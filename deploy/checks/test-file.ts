@@ -36,12 +36,12 @@ const UNATTRIBUTED_ERROR = /created the error "(.*)" which triggered an (?:uncau
 
 export function runTestFile(path: string, timeoutMs: number): Promise<TestFileResult> {
   const signal = AbortSignal.timeout(timeoutMs)
-  return collect({ files: [path], timeout: timeoutMs, signal, execArgv: EXEC_ARGV })
+  return runAndCollect({ files: [path], timeout: timeoutMs, signal, execArgv: EXEC_ARGV })
 }
 
 /**
  * Runs the files in one process.
- * @param env variables to set in it, or with `undefined` to unset.
+ * @param env environment variables to set in that process; `undefined` unsets a variable.
  */
 export async function runTestBatch(
   paths: readonly string[],
@@ -58,25 +58,25 @@ export async function runTestBatch(
     killSignal: 'SIGKILL',
   })
   let output = ''
-  const keep = (chunk: Buffer): void => {
+  const appendOutput = (chunk: Buffer): void => {
     if (output.length < OUTPUT_CHARACTERS_MAX) output += chunk.toString()
   }
-  child.stdout?.on('data', keep)
-  child.stderr?.on('data', keep)
+  child.stdout?.on('data', appendOutput)
+  child.stderr?.on('data', appendOutput)
   const results: TestFileResult[] = []
   child.once('message', (message) => results.push(message as TestFileResult))
-  const how = await new Promise((resolve) => child.once('close', (status, signal) => resolve(signal ?? status)))
+  const exitStatus = await new Promise((resolve) => child.once('close', (status, signal) => resolve(signal ?? status)))
   const durationMs = performance.now() - startedAtMs
   const written = indent(output.trimEnd())
   const [result] = results
   if (result === undefined) {
-    const unfinished = `FAILED the batch as a whole: it ended with ${how}\n${written}`
+    const unfinished = `FAILED the batch as a whole: it ended with ${exitStatus}\n${written}`
     return { passed: 0, failed: 1, skipped: 0, durationMs, failures: [unfinished], skips: [] }
   }
   return result.failed === 0 ? result : { ...result, failures: [...result.failures, `its output:\n${written}`] }
 }
 
-export async function collect(options: Parameters<typeof run>[0]): Promise<TestFileResult> {
+export async function runAndCollect(options: Parameters<typeof run>[0]): Promise<TestFileResult> {
   const startedAtMs = performance.now()
   const failures: string[] = []
   const skips: string[] = []
@@ -90,9 +90,9 @@ export async function collect(options: Parameters<typeof run>[0]): Promise<TestF
       if (error !== undefined) failures.push(`FAILED with an uncaught error: ${error}`)
     } else if (event.type === 'test:pass' && (event.data.skip || event.data.todo)) {
       const reason = event.data.skip || event.data.todo
-      const objection = skipViolation(reason)
-      if (objection === null) skips.push(`skipped ${event.data.name}: ${reason}`)
-      else failures.push(`FAILED ${event.data.name}: ${objection}`)
+      const violation = skipViolation(reason)
+      if (violation === null) skips.push(`skipped ${event.data.name}: ${reason}`)
+      else failures.push(`FAILED ${event.data.name}: ${violation}`)
     } else if (event.type === 'test:stdout' || event.type === 'test:stderr') {
       if (output.length < OUTPUT_CHARACTERS_MAX) output += event.data.message
     } else if (event.type === 'test:summary' && event.data.file === undefined) {

@@ -32,11 +32,11 @@ export async function runProgram(args: readonly string[], timeoutMs: number): Pr
     killSignal: 'SIGKILL',
   })
   let output = ''
-  const keep = (chunk: Buffer): void => {
+  const appendOutput = (chunk: Buffer): void => {
     output += chunk.toString()
   }
-  child.stdout.on('data', keep)
-  child.stderr.on('data', keep)
+  child.stdout.on('data', appendOutput)
+  child.stderr.on('data', appendOutput)
   const exit = await new Promise<number | string | null>((resolve, reject) => {
     child.once('error', reject)
     child.once('close', (status, signal) => resolve(signal ?? status))

@@ -23,7 +23,7 @@ const MS_PER_CHARACTER = 0.1
 export class TestTimes {
   readonly #msByPath: Record<string, number> = readTimes()
 
-  /** The longest first. */
+  /** Returns the files' paths by expected duration, the longest first. */
   sort(files: readonly SourceFile[]): string[] {
     const expectedMs = ({ path, text }: SourceFile): number => this.#msByPath[path] ?? estimate(path, text)
     return [...files].sort((a, b) => expectedMs(b) - expectedMs(a)).map(({ path }) => path)
@@ -40,14 +40,14 @@ export class TestTimes {
 }
 
 function estimate(path: string, text: string): number {
-  const startedMs = LONGEST.test(path)
+  const baseMs = LONGEST.test(path)
     ? LONGEST_MS
     : MANY_PROCESSES.test(path)
       ? MANY_PROCESSES_MS
       : path.includes('/test/')
         ? PROCESSES_MS
         : 0
-  return text.length * MS_PER_CHARACTER + startedMs
+  return text.length * MS_PER_CHARACTER + baseMs
 }
 
 function readTimes(): Record<string, number> {

@@ -6,11 +6,11 @@ import asyncHooks from 'node:async_hooks'
 import { inspect } from 'node:util'
 import { isMainThread } from 'node:worker_threads'
 
-// Programs and threads that a test starts are given the same options.
+// Act only in test processes. Programs and threads that a test starts inherit the option that loads this file.
 if (isMainThread && /\.test\.m?ts$|test-batch\.ts$/.test(process.argv[1] ?? '')) {
   const { createHook } = asyncHooks
-  const none = { enable: () => none, disable: () => none }
-  asyncHooks.createHook = () => none
+  const noopHook = { enable: () => noopHook, disable: () => noopHook }
+  asyncHooks.createHook = () => noopHook
   // `node:test` captures the function while it loads.
   await import('node:test')
   asyncHooks.createHook = createHook

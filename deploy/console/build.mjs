@@ -12,7 +12,7 @@ import { build } from 'esbuild'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const source = join(here, 'src')
-const terminalText = join(here, '..', '..', 'proto', 'src', 'terminal-text.ts')
+const terminalTextPath = join(here, '..', '..', 'proto', 'src', 'terminal-text.ts')
 
 async function buildConsole(out) {
   const assets = join(out, 'assets')
@@ -24,8 +24,9 @@ async function buildConsole(out) {
     bundle: true,
     splitting: true,
     metafile: true,
-    // By path, because packages are neither linked nor built when the console is built during an installation.
-    alias: { '@stratalog/proto/terminal-text': terminalText },
+    // Resolve this import by path, because packages are neither linked nor built when the console is built during an
+    // installation.
+    alias: { '@stratalog/proto/terminal-text': terminalTextPath },
     minify: true,
     charset: 'utf8',
     format: 'esm',
@@ -61,24 +62,24 @@ async function buildConsole(out) {
   for (const name of readdirSync(assets)) if (!names.has(name)) rmSync(join(assets, name))
 }
 
-function stateOfSources() {
+function hashSources() {
   const hash = createHash('sha256')
   const files = readdirSync(source, { recursive: true }).map((name) => join(source, name))
-  for (const path of [join(here, 'build.mjs'), join(here, 'package.json'), terminalText, ...files.sort()]) {
+  for (const path of [join(here, 'build.mjs'), join(here, 'package.json'), terminalTextPath, ...files.sort()]) {
     if (statSync(path).isFile()) hash.update(`${path}\n`).update(readFileSync(path))
   }
   return hash.digest('hex')
 }
 
-const [folder] = process.argv.slice(2)
-if (folder === undefined) {
+const [outputDirectory] = process.argv.slice(2)
+if (outputDirectory === undefined) {
   const out = join(here, 'dist')
   const stamp = join(out, '.built-from')
-  const state = stateOfSources()
-  if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== state) {
+  const sourceHash = hashSources()
+  if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== sourceHash) {
     await buildConsole(out)
-    writeFileSync(stamp, state)
+    writeFileSync(stamp, sourceHash)
   }
 } else {
-  await buildConsole(resolve(folder))
+  await buildConsole(resolve(outputDirectory))
 }

@@ -1,10 +1,12 @@
 /**
  * Builds the package `stratalog` that users install: all packages of the workspace, in the root's `dist/`.
  *
- * Runs as `prepare` of the root: before `npm pack`, and when a package manager installs from a git URL. Then only the root's dependencies
- * are installed and the packages are not linked, so the compiler gets the path of each package's source, and imports of packages become
- * relative. `dist/` has the folders of the sources, so that paths to workers and data stay valid. The web console is built there, too. Plain
- * JavaScript, as the user's Node runs it.
+ * Runs as the root's `prepare` script: before `npm pack`, and when a package manager installs from a git URL. In the
+ * latter case only the root's dependencies are installed, and the workspace packages are not linked. The compiler is
+ * therefore given the path of each package's source, and imports of packages are rewritten as relative imports.
+ *
+ * `dist/` mirrors the source directories, so that paths to workers and data stay valid. The web console is built there,
+ * too. Plain JavaScript, because the user's Node runs it.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -29,8 +31,9 @@ const sources = new Map(packages.flatMap(sourcesOf))
 if (!isNpxInBuiltCheckout()) await buildIfOutdated()
 
 /**
- * `npx stratalog` in a checkout links the checkout into npm's cache, which runs `prepare`. The CLI then starts from the workspace's own
- * build, so building the package would only delay it, and interrupting that leaves a cache entry that fails every later `npx stratalog`.
+ * Whether this run comes from `npx stratalog` in a checkout that is already built. That command links the checkout into
+ * npm's cache, which runs `prepare`. The CLI then starts from the workspace's own build, so building the package would
+ * only delay it. Interrupting that build would also leave a cache entry that makes every later `npx stratalog` fail.
  */
 function isNpxInBuiltCheckout() {
   const { npm_command: command, npm_config_user_agent: agent = '' } = process.env
@@ -38,22 +41,22 @@ function isNpxInBuiltCheckout() {
 }
 
 async function buildIfOutdated() {
-  const state = stateOfSources()
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === state) return
+  const sourceHash = hashSources()
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === sourceHash) return
   if (!existsSync(compiler)) runNode([join('deploy', 'bootstrap.mjs'), 'install'])
   rmSync(out, { recursive: true, force: true })
   compile()
   for (const each of packages) copyAssets(each)
   for (const path of filesBelow(out)) if (/\.(js|d\.ts)$/.test(path)) linkImports(path)
   runNode([join(CONSOLE, 'build.mjs'), join(out, CONSOLE, 'dist')])
-  await bundleCommand()
+  await bundleCli()
   const { buildCommonJs } = await import('./commonjs.mjs')
   await buildCommonJs(root)
-  writeFileSync(stamp, state)
+  writeFileSync(stamp, sourceHash)
 }
 
 /** Bundles the CLI, which halves its startup time. The individual modules stay for library users. */
-async function bundleCommand() {
+async function bundleCli() {
   // Imported lazily, because its dependencies may only just have been installed.
   const { bundle } = await import('./bundle.mjs')
   const entry = join(out, 'deploy', 'src', 'main.js')
@@ -72,7 +75,7 @@ function assetsOf({ folder, manifest }) {
   return manifest.files.filter((each) => !/^!|^dist$|^bin$/.test(each)).map((name) => posix.join(folder, name))
 }
 
-function stateOfSources() {
+function hashSources() {
   const hash = createHash('sha256')
   const inputs = ['package.json', 'tsconfig.base.json', 'deploy/packaging', `${CONSOLE}/build.mjs`, `${CONSOLE}/src`]
   for (const each of packages) inputs.push(`${each.folder}/package.json`, `${each.folder}/src`, ...assetsOf(each))
@@ -116,8 +119,8 @@ function linkImports(path) {
   const linked = text.replace(/\b(from |import |import\(|resolve\()(['"])([^'"\n]+)\2/g, (all, before, quote, name) => {
     const target = targetOf(name)
     if (target === null) return all
-    const way = posix.relative(posix.dirname(path), target)
-    return `${before}${quote}${way.startsWith('.') ? way : `./${way}`}${quote}`
+    const relativePath = posix.relative(posix.dirname(path), target)
+    return `${before}${quote}${relativePath.startsWith('.') ? relativePath : `./${relativePath}`}${quote}`
   })
   if (linked !== text) writeFileSync(join(out, path), linked)
 }

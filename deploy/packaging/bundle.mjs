@@ -8,8 +8,8 @@ import { readFile } from 'node:fs/promises'
 import { relative, sep } from 'node:path'
 import { build } from 'esbuild'
 
-/** Relative names, and those of the packages of this workspace. */
-const OWN = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
+/** Matches import specifiers that are paths, or that name a package of this workspace. */
+const WORKSPACE_SPECIFIER = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
 
 /**
  * @param entryPoints paths of modules, by the name that each gets in `outdir`.
@@ -35,31 +35,34 @@ function ownModules(outdir) {
     name: 'own-modules',
     setup(build) {
       build.onResolve({ filter: /./ }, ({ path, kind }) => {
-        return kind === 'entry-point' || OWN.test(path) ? null : { path, external: true }
+        return kind === 'entry-point' || WORKSPACE_SPECIFIER.test(path) ? null : { path, external: true }
       })
       build.onLoad({ filter: /\.[jt]s$/ }, async ({ path }) => {
         const text = await readFile(path, 'utf8')
         if (!text.includes('import.meta')) return null
-        return { contents: withOwnPlace(text, path, outdir), loader: path.endsWith('.ts') ? 'ts' : 'js' }
+        return { contents: withOriginalImportMeta(text, path, outdir), loader: path.endsWith('.ts') ? 'ts' : 'js' }
       })
     },
   }
 }
 
-/** All files of a bundle are in one directory, so the relative path to the module's original location is known. */
-function withOwnPlace(text, path, outdir) {
-  const way = encodeURI(relative(outdir, path).split(sep).join('/'))
+/**
+ * Rewrites a module's uses of `import.meta` to refer to its original location. All files of a bundle are in `outdir`,
+ * so the relative path to that location is known.
+ */
+function withOriginalImportMeta(text, path, outdir) {
+  const relativeUrl = encodeURI(relative(outdir, path).split(sep).join('/'))
   const lines = [
     "import { createRequire as $createRequire } from 'node:module'",
     "import { dirname as $dirname } from 'node:path'",
     "import { fileURLToPath as $toPath, pathToFileURL as $toUrl } from 'node:url'",
-    `const $url = new URL(${JSON.stringify(way)}, import.meta.url).href`,
+    `const $url = new URL(${JSON.stringify(relativeUrl)}, import.meta.url).href`,
     "const $resolve = (name) => name.startsWith('.') ? new URL(name, $url).href : $toUrl($createRequire($url).resolve(name)).href",
   ]
-  const own = text
+  const rewritten = text
     .replaceAll('import.meta.url', '$url')
     .replaceAll('import.meta.filename', '$toPath($url)')
     .replaceAll('import.meta.dirname', '$dirname($toPath($url))')
     .replaceAll('import.meta.resolve', '$resolve')
-  return `${lines.join(';')};${own}`
+  return `${lines.join(';')};${rewritten}`
 }

@@ -1,7 +1,9 @@
 /**
- * Builds the CommonJS form of the package, for loaders that cannot `require` an ES module: Jest, and Node before 20.19 and 22.12.
+ * Builds the CommonJS form of the package, for loaders that cannot `require` an ES module: Jest, and Node before 20.19
+ * and 22.12.
  *
- * All entries share one bundle, so that they have the same classes and state. Each entry evaluates only the modules that it imports.
+ * All entries share one bundle, so that they have the same classes and state. Each entry evaluates only the modules
+ * that it imports.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative, sep } from 'node:path'
@@ -9,7 +11,7 @@ import { build } from 'esbuild'
 
 const BUNDLE = 'bundle.cjs'
 const LICENSES = 'THIRD-PARTY-LICENSES.txt'
-/** Dependencies without a usable CommonJS build, and what they import. They become part of the bundle; all others stay outside. */
+/** Dependencies without a usable CommonJS build. They and their imports are bundled; all others stay external. */
 const ESM_ONLY = /^(@badrap\/valita|@uwdata\/flechette|hyparquet|hyparquet-writer|jose|string-width)(\/|$)/
 const INSTALLED_PACKAGE = /^.*node_modules\/(@[^/]+\/)?[^/]+/
 
@@ -63,17 +65,18 @@ function moduleLocations(outdir) {
         if (!text.includes('import.meta')) return null
         const location = JSON.stringify(relative(outdir, path).split(sep).join(posix.sep))
         const url = `require('node:url').pathToFileURL(require('node:path').join(__dirname, ${location})).href`
-        const own = text
+        const rewritten = text
           .replaceAll('import.meta.url', '$url')
           .replaceAll('import.meta.resolve', '((name) => new URL(name, $url).href)')
-        if (own.includes('import.meta')) throw new Error(`${path}: only url and resolve of import.meta are supported`)
-        return { contents: `const $url = ${url};${own}` }
+        if (rewritten.includes('import.meta'))
+          throw new Error(`${path}: only url and resolve of import.meta are supported`)
+        return { contents: `const $url = ${url};${rewritten}` }
       })
     },
   }
 }
 
-/** The checkout itself may be below a `node_modules` directory. */
+/** Whether a file belongs to a dependency. Uses the relative path, as the checkout itself may be in `node_modules`. */
 function isDependency(build, path) {
   return relative(build.initialOptions.absWorkingDir, path).split(sep).includes('node_modules')
 }

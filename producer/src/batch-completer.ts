@@ -34,16 +34,16 @@ export class BatchCompleter {
   }
 
   onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
-    this.counters.acknowledged(batch, ack)
+    this.counters.countAcknowledged(batch, ack)
     batch.acknowledge(ack)
     this.#memory.boundBytes = this.#drainRate.bufferedBytesMax
     this.#memory.release(batch.reservedBytes)
   }
 
   onFailed(batch: ProducerBatch, error: StratalogError): void {
-    this.counters.failed(batch)
+    this.counters.countFailed(batch)
     const { topic, partition, unawaitedCount } = batch
-    if (unawaitedCount > 0) this.#enqueued.lost(batch.firstUnawaited)
+    if (unawaitedCount > 0) this.#enqueued.markLost(batch.firstUnawaited)
     this.#drainRate.failed(batch)
     batch.fail(error)
     this.#memory.release(batch.reservedBytes)
@@ -53,7 +53,7 @@ export class BatchCompleter {
   /** With `acks: 'none'`: the broker rejected, or never confirmed, records that already count as acknowledged. */
   onUndelivered({ firstUnawaited, ...failure }: LostRecords): void {
     this.counters.recordsUnconfirmed += failure.recordCount
-    this.#enqueued.lost(firstUnawaited)
+    this.#enqueued.markLost(firstUnawaited)
     this.#onError(failure)
   }
 }

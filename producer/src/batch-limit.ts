@@ -8,7 +8,7 @@
  * with a count of zero. Unresponsive partitions therefore cannot block the others indefinitely.
  */
 
-const ROUND_COUNT_MAX = 400
+const BATCHES_PER_ROUND_MAX = 400
 /** Age at which a round that has reached the limit is replaced. */
 const ROUND_MS = 3_000
 
@@ -19,24 +19,25 @@ export class BatchLimit {
   #count = 0
 
   hasCapacity(nowMs: number): boolean {
-    return this.#count < ROUND_COUNT_MAX || nowMs >= this.#roundEndMs
+    return this.#count < BATCHES_PER_ROUND_MAX || nowMs >= this.#roundEndMs
   }
 
   /**
    * Counts a batch as in flight.
-   * @returns the batch's round, to be passed to {@link settled}.
+   * @returns the batch's round, to be passed to {@link onCompleted}.
    */
-  sent(nowMs: number): number {
-    if (this.#count >= ROUND_COUNT_MAX) this.clear()
+  onSent(nowMs: number): number {
+    if (this.#count >= BATCHES_PER_ROUND_MAX) this.clear()
     if (this.#count++ === 0) this.#roundEndMs = nowMs + ROUND_MS
     return this.#round
   }
 
-  settled(round: number): void {
+  /** Stops counting a batch as in flight. Has no effect if the batch belongs to an earlier round. */
+  onCompleted(round: number): void {
     if (round === this.#round) this.#count--
   }
 
-  /** Resets the count. */
+  /** Starts a new round with a count of zero. */
   clear(): void {
     this.#round++
     this.#count = 0

@@ -34,12 +34,12 @@ export class BatchSequencer {
   /**
    * Assigns identity and sequence to the batch, unless it has them. Returns false if it must wait for an identity.
    *
-   * @param current the producer's identity; `null` while one is requested.
+   * @param currentIdentity the producer's identity; `null` while one is requested.
    * @param unsent the partition's other batches that are not in flight.
    */
   stamp(
     batch: ProducerBatch,
-    current: ProducerIdentity | null,
+    currentIdentity: ProducerIdentity | null,
     inFlightCount: number,
     unsent: readonly ProducerBatch[],
   ): boolean {
@@ -47,23 +47,23 @@ export class BatchSequencer {
       invariant(batch.identity === this.#identity, 'a repeated batch has the identity of its queue')
       return true
     }
-    if (current === null) return false
-    if (this.#identity !== current) {
+    if (currentIdentity === null) return false
+    if (this.#identity !== currentIdentity) {
       if (inFlightCount > 0 || unsent.some(({ identity }) => identity !== null)) return false
-      this.#identity = current
+      this.#identity = currentIdentity
       this.#nextSequence = this.#firstSequence
       this.#firstSequence = 0
       this.#hasGap = false
       this.isEstablished = false
     }
     if (this.#hasGap) return false
-    batch.identity = current
+    batch.identity = currentIdentity
     batch.baseSequence = this.#nextSequence
     this.#nextSequence = addSequence(this.#nextSequence, batch.recordCount)
     return true
   }
 
-  acknowledged(batch: ProducerBatch): void {
+  onAcknowledged(batch: ProducerBatch): void {
     if (batch.identity === this.#identity) this.isEstablished = true
   }
 
@@ -76,11 +76,11 @@ export class BatchSequencer {
    * Handles a rejected sequence number. A rejection is expected while an earlier batch is not written yet. Otherwise
    * the broker has lost earlier batches or does not know the producer.
    *
-   * @param isBehindOther whether an earlier batch is still in flight or awaits a retry.
+   * @param hasEarlierBatch whether an earlier batch is still in flight or awaits a retry.
    * @returns whether the batch may be retried.
    */
-  onSequenceRejected(batch: ProducerBatch, error: StratalogError, isBehindOther: boolean): boolean {
-    if (isBehindOther && !this.#hasGap) return true
+  onSequenceRejected(batch: ProducerBatch, error: StratalogError, hasEarlierBatch: boolean): boolean {
+    if (hasEarlierBatch && !this.#hasGap) return true
     const isExpected = this.#hasGap || error.code === 'UNKNOWN_PRODUCER_ID'
     this.#hasGap = true
     return isExpected && !batch.uncertain

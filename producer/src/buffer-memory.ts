@@ -1,11 +1,12 @@
 /**
  * Accounts for a producer's buffer memory, and queues callers that wait for space in FIFO order.
  *
- * Records that are being sent *use* bytes, which are released without action by the application. Records buffered in
- * open transactions *hold* bytes. At most half of the buffer can be held, so that every waiter eventually gets space.
+ * *Used* bytes belong to records that are being sent, and are released without action by the application. *Held* bytes
+ * belong to records buffered in open transactions. At most half of the buffer can be held, so that every waiter
+ * eventually gets space.
  *
- * Invariant: a reservation never raises `usedBytes` above `capacityBytes`. It exceeds the dynamic limit `boundBytes`
- * only if the buffer is otherwise empty.
+ * Invariant: a reservation never raises `usedBytes` above `capacityBytes`. Usage exceeds the dynamic limit
+ * `boundBytes` only if the buffer is otherwise empty.
  * Invariant: a new caller queues behind existing waiters, so that records keep the order of their `send` calls.
  */
 import { onAbort } from '@stratalog/client'
@@ -14,12 +15,12 @@ import { invariant, StratalogError } from '@stratalog/proto'
 interface Waiter {
   readonly bytes: number
   readonly grant: () => void
-  readonly refuse: (error: StratalogError) => void
+  readonly fail: (error: StratalogError) => void
 }
 
 export class BufferMemory {
   readonly capacityBytes: number
-  /** Bytes that the brokers can accept within the time limit. */
+  /** The number of buffered bytes that the brokers can accept in time, as estimated by `DrainRate`. */
   #drainableBytes: number
   #boundBytes: number
   #heldBytes = 0
@@ -71,16 +72,16 @@ export class BufferMemory {
       const waiter: Waiter = {
         bytes,
         grant: () => {
-          stop()
+          removeAbortListener()
           resolve()
         },
-        refuse: (error) => {
-          stop()
+        fail: (error) => {
+          removeAbortListener()
           reject(error)
         },
       }
       this.#waiters.push(waiter)
-      const stop = onAbort(signal, () => {
+      const removeAbortListener = onAbort(signal, () => {
         this.#waiters = this.#waiters.filter((other) => other !== waiter)
         reject(new StratalogError('CANCELLED', undefined, { cause: signal?.reason }))
         this.#grantWaiters()
@@ -119,7 +120,7 @@ export class BufferMemory {
   rejectWaiters(error: StratalogError): void {
     const waiters = this.#waiters
     this.#waiters = []
-    for (const waiter of waiters) waiter.refuse(error)
+    for (const waiter of waiters) waiter.fail(error)
   }
 
   #setHeld(bytes: number): void {
@@ -134,13 +135,13 @@ export class BufferMemory {
   }
 
   #grantWaiters(): void {
-    let granted = 0
+    let grantedCount = 0
     for (const waiter of this.#waiters) {
       if (!this.#hasSpace(waiter.bytes)) break
       this.#usedBytes += waiter.bytes
-      granted++
+      grantedCount++
       waiter.grant()
     }
-    if (granted > 0) this.#waiters.splice(0, granted)
+    if (grantedCount > 0) this.#waiters.splice(0, grantedCount)
   }
 }

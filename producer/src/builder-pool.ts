@@ -6,9 +6,9 @@
  * far more often than objects do.
  *
  * Invariant: the caller ensures that a returned slab has no other references.
- * Memory: there are at most BUILDERS_MAX idle builders, and their slabs total at most IDLE_BYTES_MAX. The other idle
- * slabs total at most IDLE_BYTES_MAX, or BUSY_BYTES_MAX while batches are outstanding. Each small batch drops one idle
- * slab. Slabs that are too small for current batches are dropped too.
+ * Memory: there are at most BUILDERS_MAX idle builders, and their slabs total at most IDLE_BYTES_MAX. The slabs that
+ * large batches have returned total at most IDLE_BYTES_MAX, or BUSY_BYTES_MAX while batches are outstanding. One of
+ * these slabs is discarded for each small batch, and so is any slab that is too small for current batches.
  */
 import { type CompressionName, RecordBatchBuilder } from '@stratalog/proto/records'
 
@@ -16,7 +16,7 @@ const BUILDERS_MAX = 16
 const IDLE_BYTES_MAX = 8 * 1024 * 1024
 /** Larger than IDLE_BYTES_MAX, because hundreds of batches may be acknowledged before the next one is started. */
 const BUSY_BYTES_MAX = 32 * 1024 * 1024
-const SMALL_BYTES = 16 * 1024
+const SMALL_BATCH_BYTES = 16 * 1024
 /** Sizes of new slabs are multiples of this, so that a slab fits other batches of about its size. */
 const SLAB_STEP_BYTES = 32 * 1024
 /**
@@ -30,12 +30,12 @@ const REUSE_FRACTION_MIN = 0.75
 export class BuilderPool {
   readonly #codec: CompressionName
   readonly #compressionLevel: number | undefined
-  readonly #idle: RecordBatchBuilder[] = []
+  readonly #idleBuilders: RecordBatchBuilder[] = []
   readonly #slabs: Buffer[] = []
   #slabBytes = 0
-  /** Size of the largest recent batches; halved by every small one. */
-  #expectedBytes = SMALL_BYTES
-  readonly #takeSlab = (bytesMin: number): Buffer | null => this.#reuse(bytesMin)
+  /** The expected batch size. It follows the largest recent batches, and is halved after every small batch. */
+  #expectedBytes = SMALL_BATCH_BYTES
+  readonly #takeSlab = (bytesMin: number): Buffer | null => this.#takeIdleSlab(bytesMin)
 
   constructor(codec: CompressionName, compressionLevel: number | undefined) {
     this.#codec = codec
@@ -48,7 +48,7 @@ export class BuilderPool {
 
   acquire(): RecordBatchBuilder {
     return (
-      this.#idle.pop() ??
+      this.#idleBuilders.pop() ??
       new RecordBatchBuilder({
         codec: this.#codec,
         compressionLevel: this.#compressionLevel,
@@ -58,25 +58,27 @@ export class BuilderPool {
     )
   }
 
+  /** Takes back a builder whose batch has been encoded, and keeps it for reuse if it still owns its slab. */
   release(builder: RecordBatchBuilder): void {
-    const small = builder.sizeBytes <= SMALL_BYTES
+    const small = builder.sizeBytes <= SMALL_BATCH_BYTES
     if (small) {
-      this.#expectedBytes = Math.max(SMALL_BYTES, this.#expectedBytes >> 1)
+      this.#expectedBytes = Math.max(SMALL_BATCH_BYTES, this.#expectedBytes >> 1)
       this.#popSlab()
     } else {
       this.#expectedBytes = Math.max(builder.sizeBytes, Math.floor(this.#expectedBytes * EXPECTED_SIZE_DECAY))
       if (!this.compresses) return
     }
-    const count = this.#idle.length + 1
+    const count = this.#idleBuilders.length + 1
     if (count > BUILDERS_MAX || count * this.#newSlabBytes > IDLE_BYTES_MAX) return
     builder.reset()
-    this.#idle.push(builder)
+    this.#idleBuilders.push(builder)
   }
 
+  /** Takes back the slab of an acknowledged batch, if it is worth reusing. */
   recycle(batch: Buffer): void {
     const { buffer } = batch
     const bytes = buffer.byteLength
-    if (this.compresses || !this.#fits(bytes) || this.#slabBytes + bytes > BUSY_BYTES_MAX) return
+    if (this.compresses || !this.#isReusableSize(bytes) || this.#slabBytes + bytes > BUSY_BYTES_MAX) return
     this.#slabBytes += bytes
     this.#slabs.push(Buffer.from(buffer))
   }
@@ -87,18 +89,18 @@ export class BuilderPool {
   }
 
   get #newSlabBytes(): number {
-    if (this.#expectedBytes <= SMALL_BYTES) return SMALL_BYTES
+    if (this.#expectedBytes <= SMALL_BATCH_BYTES) return SMALL_BATCH_BYTES
     return Math.ceil(this.#expectedBytes / SLAB_STEP_BYTES) * SLAB_STEP_BYTES
   }
 
-  #fits(slabBytes: number): boolean {
-    return slabBytes > SMALL_BYTES && slabBytes >= this.#expectedBytes * REUSE_FRACTION_MIN
+  #isReusableSize(slabBytes: number): boolean {
+    return slabBytes > SMALL_BATCH_BYTES && slabBytes >= this.#expectedBytes * REUSE_FRACTION_MIN
   }
 
-  #reuse(bytesMin: number): Buffer | null {
-    if (Math.max(bytesMin, this.#expectedBytes) <= SMALL_BYTES) return null
+  #takeIdleSlab(bytesMin: number): Buffer | null {
+    if (Math.max(bytesMin, this.#expectedBytes) <= SMALL_BATCH_BYTES) return null
     let slab = this.#popSlab()
-    while (slab !== null && !this.#fits(slab.length)) slab = this.#popSlab()
+    while (slab !== null && !this.#isReusableSize(slab.length)) slab = this.#popSlab()
     // A single unusually large batch must not evict the slabs of all others.
     return slab !== null && slab.length >= bytesMin ? slab : null
   }

@@ -30,7 +30,7 @@ export interface ProducerOptions<K, V> {
   readonly acks?: AcksName
   /** Prevents duplicates from retries and preserves order. Default true, but false with `acks: 'none'`. */
   readonly idempotent?: boolean
-  /** How long a batch may wait for more records; 0..60,000 ms, default 0: until the end of the tick. */
+  /** How long a batch may wait for more records; 0..60,000 ms. With the default of 0, it waits until the tick ends. */
   readonly lingerMs?: number
   /** Maximum size of a batch; 1 KiB..16 MiB, default 1 MiB. */
   readonly batchBytesMax?: number
@@ -60,8 +60,8 @@ export interface ProducerOptions<K, V> {
    */
   readonly onError?: (failure: DeliveryFailure) => void
   /**
-   * Called once for each kind of likely mistake. By default they are logged, or emitted as process warnings if there is
-   * no logger.
+   * Called once for each kind of likely mistake. By default, warnings are logged, or emitted as process warnings if
+   * there is no logger.
    */
   readonly onWarning?: (warning: ClientWarning) => void
 }

@@ -22,12 +22,12 @@ test('each record of a mixed batch gets its own offset and timestamp', async () 
   const push = (one: RecordAck): void => void sent.push(one)
   const bulk = new BulkSend(2)
   const batch = batchOf([
-    (one) => one.awaitedBy(10, push, assert.fail),
-    (one) => one.awaitedBy(11, push, assert.fail),
-    (one) => one.partOf(12, bulk, 1),
-    (one) => one.unawaited(0),
-    (one) => one.partOf(14, bulk, 0),
-    (one) => one.awaitedBy(15, push, assert.fail),
+    (one) => one.registerCallbacks(10, push, assert.fail),
+    (one) => one.registerCallbacks(11, push, assert.fail),
+    (one) => one.registerInBulk(12, bulk, 1),
+    (one) => one.registerUnawaited(0),
+    (one) => one.registerInBulk(14, bulk, 0),
+    (one) => one.registerCallbacks(15, push, assert.fail),
   ])
   assert.equal(batch.unawaitedCount, 1)
   batch.acknowledge(ack)
@@ -50,7 +50,7 @@ test('each record of a mixed batch gets its own offset and timestamp', async () 
 
 test('the log append time and an unknown offset are passed to the caller', () => {
   const sent: RecordAck[] = []
-  const batch = batchOf([(one) => one.awaitedBy(10, (value) => sent.push(value), assert.fail)])
+  const batch = batchOf([(one) => one.registerCallbacks(10, (value) => sent.push(value), assert.fail)])
   batch.acknowledge({ ...ack, baseOffset: -1, logAppendTimeMs: 99, duplicate: true })
   assert.deepEqual(sent, [
     {
@@ -70,12 +70,12 @@ test('a failed batch rejects all its callers, and is settled once', async () => 
   const bulk = new BulkSend(1)
   const batch = batchOf([
     (one) =>
-      one.awaitedBy(
+      one.registerCallbacks(
         10,
         () => assert.fail('it failed'),
         (error) => errors.push(error),
       ),
-    (one) => one.partOf(12, bulk, 0),
+    (one) => one.registerInBulk(12, bulk, 0),
   ])
   const error = new StratalogError('MESSAGE_TOO_LARGE')
   batch.fail(error)

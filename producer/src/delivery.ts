@@ -102,10 +102,10 @@ export class BulkRun implements DeliveryRun {
   }
 }
 
-/** Records sent with `enqueue`. Only their numbers are kept (see EnqueuedRecords). */
+/** Records sent with `enqueue`, which no caller awaits. Only their record numbers are kept (see EnqueuedRecords). */
 export class UnawaitedRun implements DeliveryRun {
   recordCount = 0
-  /** Flat pairs of first number and count, one for each range of consecutive numbers. */
+  /** The ranges of consecutive record numbers, as a flat array: first number, count, first number, count, ... */
   readonly #ranges: number[] = []
 
   get firstNumber(): number {
@@ -123,13 +123,13 @@ export class UnawaitedRun implements DeliveryRun {
 
   slice(start: number, end: number): UnawaitedRun {
     const run = new UnawaitedRun()
-    let passed = 0
+    let precedingCount = 0
     for (let at = 0; at < this.#ranges.length; at += 2) {
       const count = this.#ranges[at + 1]!
-      const from = Math.max(start - passed, 0)
-      const to = Math.min(end - passed, count)
+      const from = Math.max(start - precedingCount, 0)
+      const to = Math.min(end - precedingCount, count)
       if (from < to) run.add(this.#ranges[at]! + from, to - from)
-      passed += count
+      precedingCount += count
     }
     return run
   }

@@ -9,7 +9,8 @@ import type { ProducerBatch } from './producer-batch.ts'
  * The fraction of the delivery timeout that a record may spend queued behind others. The rest is reserved for retries.
  */
 const QUEUE_TIME_FRACTION = 0.25
-const WAIT_MS_MAX = 3_000
+/** Upper limit for the time that a record may spend queued. */
+const QUEUE_TIME_MS_MAX = 3_000
 /** Bytes that may be buffered before the rate is known. They take half a minute to send at 0.3 Mbit/s. */
 const INITIAL_BYTES = 1024 * 1024
 /** Bytes that may be buffered however slow the link is. */
@@ -17,16 +18,16 @@ const BUFFERED_BYTES_MIN = 256 * 1024
 
 export class DrainRate {
   readonly #rate = new LineRate()
-  readonly #waitMs: number
+  readonly #queueTimeMs: number
 
   constructor(deliveryTimeoutMs: number) {
-    this.#waitMs = Math.min(WAIT_MS_MAX, deliveryTimeoutMs * QUEUE_TIME_FRACTION)
+    this.#queueTimeMs = Math.min(QUEUE_TIME_MS_MAX, deliveryTimeoutMs * QUEUE_TIME_FRACTION)
   }
 
   get bufferedBytesMax(): number {
     return Math.max(
       this.#rate.isMeasured ? BUFFERED_BYTES_MIN : INITIAL_BYTES,
-      (this.#rate.bytesPerMs ?? 0) * this.#waitMs,
+      (this.#rate.bytesPerMs ?? 0) * this.#queueTimeMs,
     )
   }
 

@@ -7,29 +7,29 @@
  */
 
 export class EnqueuedRecords {
-  #takenCount = 0
+  #assignedCount = 0
   #firstLost = Infinity
   /** Numbers of the records that no batch tracks, in ascending order. */
   readonly #unbatched = new Set<number>()
 
   /** Assigns the next number to a record that a batch tracks. */
-  take(): number {
-    return this.#takenCount++
+  assignNumber(): number {
+    return this.#assignedCount++
   }
 
-  /** Assigns a number to a record that is tracked here until `settled` or `lost` is called. */
-  takeUnbatched(): number {
-    const number = this.take()
+  /** Assigns a number to a record that is tracked here until `untrack` or `markLost` is called. */
+  assignUnbatchedNumber(): number {
+    const number = this.assignNumber()
     this.#unbatched.add(number)
     return number
   }
 
   /** Stops tracking a record, because it was acknowledged or a batch now tracks its number. */
-  settled(number: number): void {
+  untrack(number: number): void {
     this.#unbatched.delete(number)
   }
 
-  lost(number: number): void {
+  markLost(number: number): void {
     this.#unbatched.delete(number)
     this.#firstLost = Math.min(this.#firstLost, number)
   }
@@ -40,6 +40,6 @@ export class EnqueuedRecords {
    */
   acknowledgedEnd(oldestOutstanding: number): number {
     const [oldestUnbatched = Infinity] = this.#unbatched
-    return Math.min(this.#takenCount, this.#firstLost, oldestOutstanding, oldestUnbatched)
+    return Math.min(this.#assignedCount, this.#firstLost, oldestOutstanding, oldestUnbatched)
   }
 }

@@ -2,6 +2,7 @@
 import type { ErrorName, StratalogError } from '@stratalog/proto'
 
 /**
+ * What the producer does with a batch after an error:
  * - `retry`: send it again; the failed attempt may have written it.
  * - `refused`: send it again; this attempt wrote nothing.
  * - `sequence`: the broker rejected the sequence number or epoch; this attempt wrote nothing.

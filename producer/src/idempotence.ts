@@ -34,6 +34,7 @@ export interface IdentitySource {
 export interface IdempotenceOptions {
   /** Requests the next epoch of `previous`, or a new id. Rejects with StratalogError. */
   readonly init: (previous: ProducerIdentity | null) => Promise<ProducerIdentity>
+  /** Schedules `callback` to run after `ms`. */
   readonly after: (ms: number, callback: () => void) => void
   readonly random: () => number
   readonly onIdentity: () => void
@@ -83,7 +84,7 @@ export class Idempotence implements IdentitySource {
       this.#current = await this.#options.init(this.#previous)
     } catch (thrown) {
       this.#isRequesting = false
-      this.#failed(asStratalogError(thrown))
+      this.#onRequestFailed(asStratalogError(thrown))
       return
     }
     this.#isRequesting = false
@@ -92,7 +93,7 @@ export class Idempotence implements IdentitySource {
     if (!this.#closed) this.#options.onIdentity()
   }
 
-  #failed(error: StratalogError): void {
+  #onRequestFailed(error: StratalogError): void {
     if (this.#closed) return
     if (error.code === 'UNKNOWN_PRODUCER_ID' || error.code === 'INVALID_PRODUCER_EPOCH') {
       this.#previous = null

@@ -5,7 +5,7 @@
  * - Consecutive lookups back off until each affected partition has had a batch acknowledged. After a failed lookup, the
  * SenderEnvironment adds its own backoff.
  * - Between lookups, a long poll returns as soon as the partition has a new leader, which shortens the gap after an
- * election. Brokers of release 0.1.0 do not support the long poll, so only the repeated lookups apply.
+ * election. Brokers of release 0.1.0 do not support the long poll, so with them only the repeated lookups are used.
  * - A lookup includes only the partitions that have requested one since their last lookup. The topic may have thousands
  * of other partitions whose leaders are known.
  */
@@ -16,9 +16,10 @@ import type { SenderEnvironment } from './sender-environment.ts'
 
 interface TopicLookups {
   /** Completed lookups per partition since it first needed one. */
-  readonly counts: Map<PartitionQueue, number>
+  readonly lookupCounts: Map<PartitionQueue, number>
   /** The partitions to include in the next lookup. */
-  readonly wanted: Set<PartitionQueue>
+  readonly pendingQueues: Set<PartitionQueue>
+  /** Whether a lookup is scheduled or in flight. */
   running: boolean
 }
 
@@ -40,51 +41,51 @@ export class LeaderLookups {
   request(queue: PartitionQueue): void {
     let lookups = this.#topics.get(queue.topic)
     if (lookups === undefined) {
-      lookups = { counts: new Map(), wanted: new Set(), running: false }
+      lookups = { lookupCounts: new Map(), pendingQueues: new Set(), running: false }
       this.#topics.set(queue.topic, lookups)
     }
-    const { counts, wanted } = lookups
-    if (!counts.has(queue)) counts.set(queue, 0)
-    wanted.add(queue)
+    const { lookupCounts, pendingQueues } = lookups
+    if (!lookupCounts.has(queue)) lookupCounts.set(queue, 0)
+    pendingQueues.add(queue)
     if (lookups.running) return
     lookups.running = true
     let countMin = Infinity
-    for (const each of wanted) countMin = Math.min(countMin, counts.get(each)!)
+    for (const each of pendingQueues) countMin = Math.min(countMin, lookupCounts.get(each)!)
     const delayMs = leaderBackoffDelayMs(countMin, this.#environment.random)
     if (delayMs === 0) void this.#lookUp(queue.topic, lookups)
     else this.#awaitLeader(queue, lookups, delayMs)
   }
 
   has(queue: PartitionQueue): boolean {
-    return this.#topics.get(queue.topic)?.counts.has(queue) ?? false
+    return this.#topics.get(queue.topic)?.lookupCounts.has(queue) ?? false
   }
 
   /** Resets the partition's lookup backoff. Called when one of its batches is acknowledged. */
-  succeeded(queue: PartitionQueue): void {
+  resetBackoff(queue: PartitionQueue): void {
     const lookups = this.#topics.get(queue.topic)
     if (lookups === undefined) return
-    lookups.counts.delete(queue)
-    lookups.wanted.delete(queue)
-    if (lookups.counts.size === 0 && !lookups.running) this.#topics.delete(queue.topic)
+    lookups.lookupCounts.delete(queue)
+    lookups.pendingQueues.delete(queue)
+    if (lookups.lookupCounts.size === 0 && !lookups.running) this.#topics.delete(queue.topic)
   }
 
   /** Looks up the topic after the delay, unless the partition gets a new leader first. */
   #awaitLeader({ topic, partition }: PartitionQueue, lookups: TopicLookups, delayMs: number): void {
-    let isOver = false
+    let hasDelayElapsed = false
     const cancel = this.#environment.after(delayMs, () => {
-      isOver = true
+      hasDelayElapsed = true
       void this.#lookUp(topic, lookups)
     })
-    const requested = [...lookups.wanted]
+    const requested = [...lookups.pendingQueues]
     void this.#environment.nextLeader(topic, partition, delayMs, partitionsOf(requested)).then((hasLeader) => {
-      if (!hasLeader || isOver) return
+      if (!hasLeader || hasDelayElapsed) return
       cancel()
       this.#finish(topic, lookups, requested, null)
     })
   }
 
   async #lookUp(topic: string, lookups: TopicLookups): Promise<void> {
-    const requested = [...lookups.wanted]
+    const requested = [...lookups.pendingQueues]
     this.#finish(topic, lookups, requested, await this.#environment.refresh(topic, partitionsOf(requested)))
   }
 
@@ -94,12 +95,12 @@ export class LeaderLookups {
     requested: readonly PartitionQueue[],
     error: StratalogError | null,
   ): void {
-    const { counts, wanted } = lookups
+    const { lookupCounts, pendingQueues } = lookups
     lookups.running = false
     for (const queue of error === null ? requested : []) {
-      if (wanted.delete(queue)) counts.set(queue, counts.get(queue)! + 1)
+      if (pendingQueues.delete(queue)) lookupCounts.set(queue, lookupCounts.get(queue)! + 1)
     }
-    if (counts.size === 0) this.#topics.delete(topic)
+    if (lookupCounts.size === 0) this.#topics.delete(topic)
     this.#onDone(topic, error)
   }
 }

@@ -233,7 +233,7 @@ test('a broker that throttles the client does not count as unresponsive', () => 
 test('batches grow while the broker has a large backlog and still responds', () => {
   const harness = new Harness('all')
   const answer = (correlationId: number): void => harness.handlers!.onMessage({ acks: [{ correlationId }] })
-  const growthMs = (nowMs = 0): number => harness.link.growthMs(nowMs)
+  const growthMs = (nowMs = 0): number => harness.link.fillDelayMs(nowMs)
   for (let ordinal = 1; ordinal <= 4; ordinal++) harness.send(ordinal)
   assert.equal(growthMs(), 0)
   harness.send(5)

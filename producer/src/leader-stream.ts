@@ -73,13 +73,13 @@ const BUSY_BATCH_COUNT = 100
 /** Per-batch overhead in a request: topic name, topic id and lengths. */
 const BATCH_OVERHEAD_BYTES = 64
 /**
- * With `acks: 'none'`, a confirmation is requested after this time or this many batches. That bounds the number of
- * records whose outcome is unknown after a failure.
+ * With `acks: 'none'`, a confirmation (see `confirm`) is requested after this time or this many batches. That bounds
+ * the number of records whose outcome is unknown after a failure.
  */
 const CONFIRM_INTERVAL_MS = 10_000
 const UNCONFIRMED_BATCHES_MAX = 50_000
 /**
- * Maximum duration of a confirmation, as a multiple of the request timeout. A confirmation is extended only while data
+ * Maximum duration of a confirmation, as a multiple of the request timeout. The time limit is extended only while data
  * still arrives from the broker, as on a slow link.
  */
 const CONFIRM_TIMEOUTS_MAX = 4
@@ -146,7 +146,7 @@ export class LeaderStream {
   }
 
   /**
-   * The earliest time for the next attempt after a failure, in ms since 1970. Not in the future if there is no backoff.
+   * The earliest time for the next attempt after a failure, in ms since 1970. Without a backoff, it is in the past.
    */
   get retryAtMs(): number {
     return this.#stream === null ? this.#retryAtMs : 0
@@ -158,7 +158,7 @@ export class LeaderStream {
   }
 
   /** Returns how long batches should keep filling because the broker is busy, in ms; 0 if it is not busy. */
-  growthMs(nowMs: number): number {
+  fillDelayMs(nowMs: number): number {
     const isBusy = this.#inFlightBytes >= BUSY_BYTES || this.#inFlight.size >= BUSY_BATCH_COUNT
     // Do not use the long delay if the broker is silent. A partition's new leader is looked up only after one of its
     // batches has been sent.
@@ -166,7 +166,7 @@ export class LeaderStream {
     return isBusy || this.#window.isBusy ? FILL_DELAY_MS : 0
   }
 
-  /** Lowest number among the unconfirmed `enqueue` records; Infinity if there is none. */
+  /** The lowest record number (see EnqueuedRecords) of the unconfirmed `enqueue` records; Infinity if there is none. */
   get oldestUnconfirmed(): number {
     return this.#unconfirmed.oldestUnawaited
   }
@@ -227,7 +227,7 @@ export class LeaderStream {
   /** Adds a stamped and encoded batch to the message; writes the message when it is large enough. */
   add(queue: PartitionQueue, batch: ProducerBatch, bytes: Buffer, topicId: Uint8Array): void {
     const correlationId = this.#nextCorrelationId++
-    const round = this.#limit.sent(batch.sentAtMs)
+    const round = this.#limit.onSent(batch.sentAtMs)
     this.#inFlight.set(correlationId, { queue, batch, frame: this.#frame, sizeBytes: bytes.length, round })
     this.#inFlightBytes += bytes.length
     const { topic, partition } = batch
@@ -247,8 +247,8 @@ export class LeaderStream {
     this.#stream ??= this.#open()
     const { acks, requestTimeoutMs } = this.#options
     const message = { acks: ACKS[acks], timeoutMs: requestTimeoutMs, batches, recordEncoder: RECORD_ENCODER }
-    if (acks !== 'none') this.#window.sent(frame, bytes, this.#environment.now())
-    const listeners = acks === 'none' ? { onWritten: this.#onWritten(this.#stream, batches) } : frame
+    if (acks !== 'none') this.#window.onSent(frame, bytes, this.#environment.now())
+    const listeners = acks === 'none' ? { onWritten: this.#writtenListener(this.#stream, batches) } : frame
     this.#isWritable = this.#stream.write(message, bytes, listeners)
   }
 
@@ -285,7 +285,9 @@ export class LeaderStream {
   close(): void {
     this.#stream?.close({ discardConnection: false })
     const hint = 'Close with a longer timeoutMs, or await flush() first.'
-    const undelivered = this.#undelivered(new StratalogError('CLIENT_CLOSED', 'the producer was closed', { hint }))
+    const undelivered = this.#unconfirmedAsLost(
+      new StratalogError('CLIENT_CLOSED', 'the producer was closed', { hint }),
+    )
     this.#reset()
     for (const each of undelivered) this.#events.onUndelivered(each)
   }
@@ -307,7 +309,7 @@ export class LeaderStream {
     })
   }
 
-  #undelivered(cause: StratalogError): LostRecords[] {
+  #unconfirmedAsLost(cause: StratalogError): LostRecords[] {
     const broker = formatAddress(this.broker)
     const text = `some or all may be lost, because broker ${broker} has not confirmed them (acks 'none'): ${cause.message}`
     const { code, hint } = cause
@@ -316,8 +318,8 @@ export class LeaderStream {
     )
   }
 
-  /** Acknowledges the batches of a message once it is written, for `acks: 'none'`. */
-  #onWritten(stream: ProduceStream, batches: readonly stratalog.v1.ProduceBatch.$Properties[]): () => void {
+  /** With `acks: 'none'`: returns the listener that acknowledges a message's batches once the message is written. */
+  #writtenListener(stream: ProduceStream, batches: readonly stratalog.v1.ProduceBatch.$Properties[]): () => void {
     return () => {
       if (this.#stream !== stream) return
       this.#failureCount = 0
@@ -369,8 +371,8 @@ export class LeaderStream {
       return
     }
     this.#removeInFlight(correlationId)
-    this.#window.acknowledged(inFlight.frame, this.#environment.now())
-    inFlight.frame.responded()
+    this.#window.onAcknowledged(inFlight.frame, this.#environment.now())
+    inFlight.frame.onResponse()
     if (inFlight.batch.done) return
     if (produceAck.error) {
       const { topic, partition } = inFlight.batch
@@ -399,7 +401,7 @@ export class LeaderStream {
   #removeInFlight(correlationId: number): void {
     const { sizeBytes, round } = this.#inFlight.get(correlationId)!
     this.#inFlightBytes -= sizeBytes
-    this.#limit.settled(round)
+    this.#limit.onCompleted(round)
     this.#inFlight.delete(correlationId)
   }
 
@@ -409,7 +411,7 @@ export class LeaderStream {
     this.#retryAtMs =
       this.#environment.now() + backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#environment.random)
     const lost = [...this.#inFlight.values()].filter(({ batch }) => !batch.done)
-    const undelivered = this.#undelivered(error)
+    const undelivered = this.#unconfirmedAsLost(error)
     this.#reset()
     for (const each of undelivered) this.#events.onUndelivered(each)
     this.#events.onLost(lost, error)
@@ -453,7 +455,7 @@ class FrameLease implements WriteListeners {
     this.#freeIfDone()
   }
 
-  responded(): void {
+  onResponse(): void {
     this.#responded = true
     this.#freeIfDone()
   }

@@ -6,7 +6,7 @@
 import type { Client } from '@stratalog/client'
 import type { DeliveryFailure } from './record-ack.ts'
 
-const INTERVAL_MS = 30_000
+const REPORT_INTERVAL_MS = 30_000
 
 export class LostRecordReporter {
   readonly #client: Client
@@ -20,29 +20,29 @@ export class LostRecordReporter {
     this.#client = client
   }
 
-  failed(failure: DeliveryFailure): void {
+  onFailure(failure: DeliveryFailure): void {
     const { notices, options } = this.#client
     if (notices.hasLogger) options.logger.error(failure, 'records could not be delivered')
-    else this.#count(failure, failure.recordCount)
+    else this.#addLoss(failure, failure.recordCount)
   }
 
   /** Resolves when Node has printed the warnings, so that the process can exit. */
-  async printed(): Promise<void> {
+  async waitUntilPrinted(): Promise<void> {
     await this.#printing
   }
 
   reportPending(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
-    for (const [name, kind] of this.#pendingLosses) {
-      if (kind.count === 0) this.#pendingLosses.delete(name)
-      else this.#report(kind.last, kind.count)
-      kind.count = 0
+    for (const [name, pending] of this.#pendingLosses) {
+      if (pending.count === 0) this.#pendingLosses.delete(name)
+      else this.#report(pending.last, pending.count)
+      pending.count = 0
     }
   }
 
-  #count(loss: DeliveryFailure, count: number): void {
-    this.#timer ??= setTimeout(() => this.reportPending(), INTERVAL_MS).unref()
+  #addLoss(loss: DeliveryFailure, count: number): void {
+    this.#timer ??= setTimeout(() => this.reportPending(), REPORT_INTERVAL_MS).unref()
     const name = `${loss.topic} ${loss.error.code}`
     const known = this.#pendingLosses.get(name)
     this.#pendingLosses.set(name, { count: known === undefined ? 0 : known.count + count, last: loss })
@@ -56,10 +56,10 @@ export class LostRecordReporter {
         resolve()
       })
     })
-    const what = count === 1 ? 'a record' : `${count} records`
+    const recordsText = count === 1 ? 'a record' : `${count} records`
     this.#client.notices.report({
       code: 'RECORDS_NOT_DELIVERED',
-      message: `${what} for topic ${topic} could not be delivered: ${error.code}: ${error.message}`,
+      message: `${recordsText} for topic ${topic} could not be delivered: ${error.code}: ${error.message}`,
       hint: `${error.hint} The producer's option onError is called for every such batch.`,
     })
   }

@@ -44,6 +44,7 @@ export interface QueueOptions
 
 /** The queue's event callbacks, which are called synchronously. */
 export interface QueueEvents {
+  /** Called, only if batches are compressed, when a batch is complete and must be compressed. */
   readonly sealed: (batch: ProducerBatch, queue: PartitionQueue) => void
   /** Splits a batch (ProducerBatch.split). Returns the parts, which are outstanding in its place. */
   readonly split: (batch: ProducerBatch, partCount: number) => readonly ProducerBatch[]
@@ -82,8 +83,8 @@ export class PartitionQueue {
   #lastAckMs = 0
   #failureCount = 0
   #retryAtMs = 0
-  /** The `growthMs` argument of the last call of {@link prepare}. */
-  #growthMs = 0
+  /** The `fillDelayMs` argument of the last call of {@link prepare}. */
+  #fillDelayMs = 0
   /** Epoch of the last known leader; 0 = none yet. */
   #leaderEpoch = 0
 
@@ -117,7 +118,7 @@ export class PartitionQueue {
   }
 
   /** Records the leader's epoch. Returns whether the leader has changed, in which case the backoff is cleared. */
-  noteLeader(leaderEpoch: number): boolean {
+  updateLeaderEpoch(leaderEpoch: number): boolean {
     const isChange = this.#leaderEpoch !== 0 && leaderEpoch !== this.#leaderEpoch
     this.#leaderEpoch = leaderEpoch
     if (!isChange) return false
@@ -132,6 +133,7 @@ export class PartitionQueue {
     return this.open.builder!.sizeBytes + recordBytes <= Math.min(batchBytesMax, this.batchBound.batchBytesMax)
   }
 
+  /** Closes the open batch to further records, and queues it for sending. */
   seal(): void {
     const batch = this.open
     if (batch === null) return
@@ -143,18 +145,18 @@ export class PartitionQueue {
   /**
    * Returns whether `take` may return a batch, provided there is an identity. Seals the open batch when it is due. The
    * open batch keeps filling while `maxInFlight` batches are in flight.
-   * @param growthMs how long the batch should keep filling because the leader is busy; 0 if it is not busy.
+   * @param fillDelayMs how long the batch should keep filling because the leader is busy; 0 if it is not busy.
    */
-  prepare(nowMs: number, flushing: boolean, growthMs: number): boolean {
-    this.#growthMs = growthMs
+  prepare(nowMs: number, flushing: boolean, fillDelayMs: number): boolean {
+    this.#fillDelayMs = fillDelayMs
     if (this.leaderSuspect || this.#resend.length > 0 || nowMs < this.#retryAtMs) return false
     if (this.#inFlight.length >= this.#inFlightMax()) return false
     if (this.#ready.length === 0 && this.open !== null) {
       const { lingerMs } = this.#options
       const ageMs = nowMs - this.open.createdMs
-      if (growthMs === 0) {
+      if (fillDelayMs === 0) {
         if (flushing || ageMs >= lingerMs) this.seal()
-      } else if (this.#inFlight.length === 0 && ageMs >= Math.max(lingerMs, growthMs)) this.seal()
+      } else if (this.#inFlight.length === 0 && ageMs >= Math.max(lingerMs, fillDelayMs)) this.seal()
     }
     const head = this.#ready[0]
     return head !== undefined && !head.encoding
@@ -181,7 +183,7 @@ export class PartitionQueue {
     const { lingerMs } = this.#options
     const dueMs = this.open.createdMs + lingerMs
     if (dueMs > nowMs) return dueMs
-    const latestMs = this.open.createdMs + Math.max(lingerMs, this.#growthMs)
+    const latestMs = this.open.createdMs + Math.max(lingerMs, this.#fillDelayMs)
     return latestMs > nowMs ? latestMs : Infinity
   }
 
@@ -189,7 +191,7 @@ export class PartitionQueue {
     this.#removeInFlight(batch)
     this.#failureCount = 0
     this.#lastAckMs = nowMs
-    if (this.#resend.length === 0) this.#sequencer.acknowledged(batch)
+    if (this.#resend.length === 0) this.#sequencer.onAcknowledged(batch)
     this.#events.acknowledged(batch, ack)
     this.#maybeResume(nowMs)
   }
@@ -218,8 +220,8 @@ export class PartitionQueue {
       case 'sequence':
       case 'written': {
         // An earlier batch may still be in flight to the previous leader.
-        const isBehindOther = [...this.#resend, ...this.#inFlight].some(({ ordinal }) => ordinal < batch.ordinal)
-        if (this.#sequencer.onSequenceRejected(batch, error, isBehindOther)) this.#resend.push(batch)
+        const hasEarlierBatch = [...this.#resend, ...this.#inFlight].some(({ ordinal }) => ordinal < batch.ordinal)
+        if (this.#sequencer.onSequenceRejected(batch, error, hasEarlierBatch)) this.#resend.push(batch)
         else this.#fail(batch, error)
         break
       }
@@ -252,12 +254,12 @@ export class PartitionQueue {
     const { topic, partition } = this
     const limitMs = this.#options.deliveryTimeoutMs
     if (nowMs - this.oldestMs < limitMs) return false
-    const expired = this.#all().filter((batch) => nowMs - batch.createdMs >= limitMs)
+    const expired = this.#allBatches().filter((batch) => nowMs - batch.createdMs >= limitMs)
     for (const batch of expired) {
       const { attemptCount, lastError } = batch
       const attempts = `${attemptCount} attempt${attemptCount === 1 ? '' : 's'}`
-      const last = lastError === null ? '' : `, the last error: ${lastError.code}: ${lastError.message}`
-      const text = `not acknowledged within ${limitMs} ms, after ${attempts}${last}`
+      const lastErrorText = lastError === null ? '' : `, the last error: ${lastError.code}: ${lastError.message}`
+      const text = `not acknowledged within ${limitMs} ms, after ${attempts}${lastErrorText}`
       const cause = lastError ?? undefined
       // QUEUE_FULL is reported only for batches that were certainly not written.
       const isRejected = lastError?.code === 'QUEUE_FULL' && !batch.uncertain && !this.#inFlight.includes(batch)
@@ -269,12 +271,12 @@ export class PartitionQueue {
   }
 
   failAll(error: StratalogError): void {
-    for (const batch of this.#all()) this.failBatch(batch, error)
+    for (const batch of this.#allBatches()) this.failBatch(batch, error)
   }
 
   failBatch(batch: ProducerBatch, error: StratalogError): void {
     const isOther = (other: ProducerBatch): boolean => other !== batch
-    // Its response may still arrive.
+    // A batch that is still in flight may yet be written.
     if (this.#inFlight.includes(batch)) batch.uncertain = true
     if (this.open === batch) this.open = null
     this.#ready = this.#ready.filter(isOther)
@@ -284,14 +286,14 @@ export class PartitionQueue {
   }
 
   /** All batches, oldest first. */
-  #all(): ProducerBatch[] {
+  #allBatches(): ProducerBatch[] {
     const open = this.open === null ? [] : [this.open]
     return [...this.#resend, ...this.#inFlight, ...this.#ready, ...open].sort((a, b) => a.ordinal - b.ordinal)
   }
 
   #inFlightMax(): number {
-    const isAlone = this.#options.idempotent ? !this.#sequencer.isEstablished : this.#failureCount > 0
-    return isAlone ? 1 : this.#options.maxInFlight
+    const mustSendOneAtATime = this.#options.idempotent ? !this.#sequencer.isEstablished : this.#failureCount > 0
+    return mustSendOneAtATime ? 1 : this.#options.maxInFlight
   }
 
   #removeInFlight(batch: ProducerBatch): void {
@@ -315,8 +317,8 @@ export class PartitionQueue {
       return
     }
     const limitBytes = Number(error.metadata['limit'])
-    const fitCount = limitBytes > 0 ? Math.ceil((bytes?.length ?? 0) / limitBytes) : 0
-    const parts = this.#events.split(batch, Math.min(recordCount, Math.max(2, fitCount)))
+    const partCountToFit = limitBytes > 0 ? Math.ceil((bytes?.length ?? 0) / limitBytes) : 0
+    const parts = this.#events.split(batch, Math.min(recordCount, Math.max(2, partCountToFit)))
     this.#resend.push(...parts)
     if (this.#options.compresses) for (const part of parts) this.#events.sealed(part, this)
   }

@@ -20,15 +20,15 @@ test('a split batch has every record, waiter and reserved byte in one of its par
     batch.builder!.append({ value: String(value), timestamp: 100 + value })
     if (value < 4) {
       sends.push(null)
-      batch.awaitedBy(
+      batch.registerCallbacks(
         100 + value,
         (ack) => {
           sends[value] = ack
         },
         assert.fail,
       )
-    } else if (value < 7) batch.partOf(100 + value, bulk, value - 4)
-    else batch.unawaited(value)
+    } else if (value < 7) batch.registerInBulk(100 + value, bulk, value - 4)
+    else batch.registerUnawaited(value)
   }
   batch.finish(pool)
   const parts = batch.split(4, pool)

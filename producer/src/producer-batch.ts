@@ -41,11 +41,13 @@ export class ProducerBatch {
   readonly partition: number
   /** Orders all batches of the producer by their first records. The parts of a split batch have fractional ordinals. */
   readonly ordinal: number
+  /** When the batch's first record was passed to the producer, in ms since 1970. */
   readonly createdMs: number
   /** Bytes of buffer memory reserved for it. */
   reservedBytes = 0
   builder: RecordBatchBuilder | null
   bytes: Buffer | null = null
+  /** Whether the batch is being compressed in the thread pool. */
   encoding = false
   identity: ProducerIdentity | null = null
   baseSequence = -1
@@ -101,30 +103,31 @@ export class ProducerBatch {
     return this.builder?.recordCount ?? this.#recordCount
   }
 
+  /** The number of records that were sent with `enqueue`, and so have no promise. */
   get unawaitedCount(): number {
     let count = 0
     for (const run of this.#runs) if (run instanceof UnawaitedRun) count += run.recordCount
     return count
   }
 
-  /** Lowest number among the batch's `enqueue` records (see EnqueuedRecords); Infinity if there is none. */
+  /** The lowest record number (see EnqueuedRecords) of the batch's `enqueue` records; Infinity if there is none. */
   get firstUnawaited(): number {
     for (const run of this.#runs) if (run instanceof UnawaitedRun) return run.firstNumber
     return Number.POSITIVE_INFINITY
   }
 
   /** Sets the callbacks of the record appended last. */
-  awaitedBy(timestamp: number, resolve: ResolveAck, reject: RejectAck): void {
+  registerCallbacks(timestamp: number, resolve: ResolveAck, reject: RejectAck): void {
     const last = this.#runs.at(-1)
-    const run = last instanceof SendRun ? last : this.#begin(new SendRun(this.recordCount - 1))
+    const run = last instanceof SendRun ? last : this.#addRun(new SendRun(this.recordCount - 1))
     run.add(timestamp, resolve, reject)
   }
 
   /** Registers the last appended record as the one at `index` of a `sendBatch` call. */
-  partOf(timestamp: number, bulk: BulkSend, index: number): void {
+  registerInBulk(timestamp: number, bulk: BulkSend, index: number): void {
     const last = this.#runs.at(-1)
-    const isSame = last instanceof BulkRun && last.bulk === bulk
-    const run = isSame ? last : this.#begin(new BulkRun(this.recordCount - 1, bulk))
+    const isSameBulk = last instanceof BulkRun && last.bulk === bulk
+    const run = isSameBulk ? last : this.#addRun(new BulkRun(this.recordCount - 1, bulk))
     run.add(timestamp, index)
   }
 
@@ -132,9 +135,9 @@ export class ProducerBatch {
    * Registers the last appended record as having no callback.
    * @param number its number among the records of `enqueue`.
    */
-  unawaited(number: number): void {
+  registerUnawaited(number: number): void {
     const last = this.#runs.at(-1)
-    const run = last instanceof UnawaitedRun ? last : this.#begin(new UnawaitedRun())
+    const run = last instanceof UnawaitedRun ? last : this.#addRun(new UnawaitedRun())
     run.add(number)
   }
 
@@ -177,7 +180,7 @@ export class ProducerBatch {
     for (let index = 0; index < partCount; index++) {
       const start = Math.floor((index * recordCount) / partCount)
       const end = Math.floor(((index + 1) * recordCount) / partCount)
-      const part = this.#part(index / partCount, 1 / partCount, pool)
+      const part = this.#createPart(index / partCount, 1 / partCount, pool)
       for (let record = start; record < end; record++) part.builder!.append(records.next()!)
       part.#takeRuns(this.#runs, start, end)
       part.reservedBytes =
@@ -205,12 +208,12 @@ export class ProducerBatch {
     for (const run of this.#settle()) run.failed(error)
   }
 
-  #begin<Run extends DeliveryRun>(run: Run): Run {
+  #addRun<Run extends DeliveryRun>(run: Run): Run {
     this.#runs.push(run)
     return run
   }
 
-  #part(from: number, width: number, pool: BuilderPool): ProducerBatch {
+  #createPart(from: number, width: number, pool: BuilderPool): ProducerBatch {
     const ordinal = this.ordinal + from * this.#ordinalSpan
     const part = new ProducerBatch(this.topic, this.partition, ordinal, this.createdMs, pool.acquire())
     part.#ordinalSpan = width * this.#ordinalSpan
@@ -258,7 +261,7 @@ export class ProducerBatch {
   }
 }
 
-/** Returns the proportional share of `total` for the first `count` of `of` records; exactly `total` for all records. */
-function proportionOf(total: number, count: number, of: number): number {
-  return Math.floor((total * count) / of)
+/** Returns the proportional share of `total` for `count` of `totalCount` records; exactly `total` for all of them. */
+function proportionOf(total: number, count: number, totalCount: number): number {
+  return Math.floor((total * count) / totalCount)
 }

@@ -5,7 +5,7 @@ import type { KnownLeader, ProduceHandlers, ProduceStream, SenderEnvironment } f
 import { SteadyTime } from './steady-time.ts'
 import { UpgradableStream } from './upgradable-stream.ts'
 
-/** The timers keep the process alive. They exist only while work is outstanding. */
+/** The timers of this environment keep the process alive. They exist only while work is outstanding. */
 export class ProducerEnvironment implements SenderEnvironment {
   readonly random: () => number = Math.random
   readonly #client: Client

@@ -37,13 +37,13 @@ export class ProducerCounters {
   batchesFailed = 0
   batchesDuplicate = 0
 
-  acknowledged({ recordCount }: ProducerBatch, { duplicate }: BatchAck): void {
+  countAcknowledged({ recordCount }: ProducerBatch, { duplicate }: BatchAck): void {
     this.batchesAcknowledged++
     this.recordsAcknowledged += recordCount
     if (duplicate) this.batchesDuplicate++
   }
 
-  failed({ recordCount }: ProducerBatch): void {
+  countFailed({ recordCount }: ProducerBatch): void {
     this.batchesFailed++
     this.recordsFailed += recordCount
   }

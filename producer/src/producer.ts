@@ -82,7 +82,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.client = client
     this.config = resolveProducerConfig(options)
     this.#lostRecords = new LostRecordReporter(client)
-    this.#onError = guarded(options.onError) ?? ((failure) => this.#lostRecords.failed(failure))
+    this.#onError = isolateListener(options.onError) ?? ((failure) => this.#lostRecords.onFailure(failure))
     this.#ownsClient = ownsClient
     this.#releaseClient = client.closeFirst((closing) => this.close(closing))
     this.#logger = client.options.logger
@@ -208,7 +208,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       return false
     }
     const topic = this.#admit(record.topic, prepared)
-    if (traced === null && topic.partitionCount > 0) this.#append(topic, prepared).unawaited(this.#enqueued.take())
+    if (traced === null && topic.partitionCount > 0)
+      this.#append(topic, prepared).registerUnawaited(this.#enqueued.assignNumber())
     else this.#enqueueSlowPath(topic, prepared, traced)
     return true
   }
@@ -217,26 +218,26 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #enqueueSlowPath(topic: TopicBuffer, prepared: PreparedRecord, traced: TracedRecord<K, V> | null): void {
     const { timestamp } = prepared
     const batch = topic.partitionCount > 0 ? this.#append(topic, prepared) : null
-    const number = this.#enqueued.takeUnbatched()
+    const number = this.#enqueued.assignUnbatchedNumber()
     const failed = (error: StratalogError): void => {
-      this.#enqueued.lost(number)
+      this.#enqueued.markLost(number)
       traced?.failed(error)
       this.#onError({ topic: topic.name, partition: error.partition, recordCount: 1, error })
     }
-    const appended = (into: ProducerBatch): void => {
+    const appended = (targetBatch: ProducerBatch): void => {
       if (traced === null) {
-        this.#enqueued.settled(number)
-        into.unawaited(number)
+        this.#enqueued.untrack(number)
+        targetBatch.registerUnawaited(number)
         return
       }
       const acknowledged = (ack: RecordAck): void => {
-        this.#enqueued.settled(number)
+        this.#enqueued.untrack(number)
         traced.settled(ack)
       }
-      into.awaitedBy(timestamp, acknowledged, failed)
+      targetBatch.registerCallbacks(timestamp, acknowledged, failed)
     }
     if (batch !== null) appended(batch)
-    else this.#topics.wait(topic, prepared, { appended, failed })
+    else this.#topics.bufferUntilMetadata(topic, prepared, { appended, failed })
   }
 
   /**
@@ -261,7 +262,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
    * offsets that it commits. Nothing is written if it throws. Any number of transactions may run concurrently.
    *
    * Resolves with the result of `work` once the transaction is durable.
-   * Errors: any error thrown by `work`; those of `send`; TRANSACTION_ABORTED, TRANSACTION_FENCED, CANCELLED,
+   * Errors: any error thrown by `work` or by `send`; TRANSACTION_ABORTED, TRANSACTION_FENCED, CANCELLED,
    * CLIENT_CLOSED. In all these cases nothing is committed. For TRANSACTION_OUTCOME_UNKNOWN, see
    * TransactionOutcomeError.
    */
@@ -292,7 +293,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const signal = signalOf('flush', options)
     throwIfAborted(signal)
     await withAbort(this.#flushAll(), signal)
-    await this.#lostRecords.printed()
+    await this.#lostRecords.waitUntilPrinted()
   }
 
   /**
@@ -341,7 +342,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       const signal = signalOf('send', options)
       this.#checkOpen(signal)
       const prepared = this.#preparer.prepare(record, this.#environment.now())
-      if (!this.#memory.tryReserve(prepared.recordBytes)) return this.#sendLater(record.topic, { ...prepared }, signal)
+      if (!this.#memory.tryReserve(prepared.recordBytes))
+        return this.#sendAfterReserving(record.topic, { ...prepared }, signal)
       const promise = this.#sendNow(record.topic, prepared)
       return signal === undefined ? promise : withAbort(promise, signal)
     } catch (error) {
@@ -354,17 +356,24 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     if (topic.partitionCount > 0) {
       const batch = this.#append(topic, prepared)
       const promise = new Promise<RecordAck>(this.#captureResolvers)
-      batch.awaitedBy(prepared.timestamp, this.#resolveAck, this.#rejectAck)
+      batch.registerCallbacks(prepared.timestamp, this.#resolveAck, this.#rejectAck)
       return promise
     }
     return new Promise((resolve, failed) => {
       const { timestamp } = prepared
-      this.#topics.wait(topic, prepared, { appended: (batch) => batch.awaitedBy(timestamp, resolve, failed), failed })
+      this.#topics.bufferUntilMetadata(topic, prepared, {
+        appended: (batch) => batch.registerCallbacks(timestamp, resolve, failed),
+        failed,
+      })
     })
   }
 
   /** Waits for buffer space first. Once it is granted, the record is sent even if the signal is aborted later. */
-  async #sendLater(topic: string, prepared: PreparedRecord, signal: AbortSignal | undefined): Promise<RecordAck> {
+  async #sendAfterReserving(
+    topic: string,
+    prepared: PreparedRecord,
+    signal: AbortSignal | undefined,
+  ): Promise<RecordAck> {
     this.#sender.wake()
     await this.#memory.reserve(prepared.recordBytes, signal)
     return withAbort(this.#sendNow(topic, prepared), signal)
@@ -373,10 +382,10 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   #addToBulk(topicName: string, prepared: PreparedRecord, bulk: BulkSend, index: number): void {
     const topic = this.#admit(topicName, prepared)
     const { timestamp } = prepared
-    if (topic.partitionCount > 0) this.#append(topic, prepared).partOf(timestamp, bulk, index)
+    if (topic.partitionCount > 0) this.#append(topic, prepared).registerInBulk(timestamp, bulk, index)
     else {
-      this.#topics.wait(topic, prepared, {
-        appended: (batch) => batch.partOf(timestamp, bulk, index),
+      this.#topics.bufferUntilMetadata(topic, prepared, {
+        appended: (batch) => batch.registerInBulk(timestamp, bulk, index),
         failed: (error) => bulk.settle(index, error),
       })
     }
@@ -389,7 +398,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     throw this.#closedError
   }
 
-  /** Encodes the record into a batch of its partition. Releases its memory when it throws. */
+  /** Encodes the record into a batch of its partition. On an error, releases the record's buffer memory. */
   #append(topic: TopicBuffer, prepared: PreparedRecord): ProducerBatch {
     try {
       checkUnchanged(prepared, topic.name)
@@ -428,7 +437,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     try {
       this.#sender.wake()
       await this.#memory.reserve(0)
-      await this.#topics.described()
+      await this.#topics.waitForMetadata()
       await this.#accumulator.settled()
     } finally {
       this.#flushCount--
@@ -455,11 +464,15 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       this.#closingTime?.end()
     }
     const unresponsiveMs = this.#unresponsiveMs()
-    const why =
+    const silenceText =
       unresponsiveMs < 1_000 ? '' : `, and no broker had responded for ${Math.round(unresponsiveMs / 1_000)} s`
-    const error = new StratalogError('CLIENT_CLOSED', `the producer was closed before the acknowledgement came${why}`, {
-      hint: 'The record may or may not have been written. Close with a longer timeoutMs, or await the sends first.',
-    })
+    const error = new StratalogError(
+      'CLIENT_CLOSED',
+      `the producer was closed before the acknowledgement came${silenceText}`,
+      {
+        hint: 'The record may or may not have been written. Close with a longer timeoutMs, or await the sends first.',
+      },
+    )
     this.#closedError = error
     this.#memory.rejectWaiters(error)
     this.#topics.close(error)
@@ -469,14 +482,14 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#idempotence?.close()
     this.#environment.close()
     this.#lostRecords.reportPending()
-    await this.#lostRecords.printed()
+    await this.#lostRecords.waitUntilPrinted()
     this.#releaseClient()
     if (this.#ownsClient) await this.client.close()
   }
 }
 
 /** Wraps an application listener, so that its errors become uncaught exceptions and do not interrupt the producer. */
-function guarded<T>(listener: ((event: T) => void) | undefined): ((event: T) => void) | undefined {
+function isolateListener<T>(listener: ((event: T) => void) | undefined): ((event: T) => void) | undefined {
   if (listener === undefined) return undefined
   return (event) => {
     try {

@@ -45,11 +45,11 @@ export class RecordAccumulator implements SenderQueues {
         const bytes = batch.reusableBytes
         events.acknowledged(batch, ack)
         if (bytes !== null) this.#pool.recycle(bytes)
-        this.#settled(batch)
+        this.#onSettled(batch)
       },
       failed: (batch, error) => {
         events.failed(batch, error)
-        this.#settled(batch)
+        this.#onSettled(batch)
       },
     }
   }
@@ -58,7 +58,7 @@ export class RecordAccumulator implements SenderQueues {
     return this.#outstanding.size
   }
 
-  /** Lowest number among the `enqueue` records in unsettled batches; Infinity if there is none. */
+  /** The lowest record number (see EnqueuedRecords) of the unsettled `enqueue` records; Infinity if there is none. */
   get oldestUnawaited(): number {
     let oldest = Number.POSITIVE_INFINITY
     for (const batch of this.#outstanding) oldest = Math.min(oldest, batch.firstUnawaited)
@@ -142,7 +142,7 @@ export class RecordAccumulator implements SenderQueues {
     return parts
   }
 
-  #settled(batch: ProducerBatch): void {
+  #onSettled(batch: ProducerBatch): void {
     this.#outstanding.delete(batch)
     if (this.#outstanding.size === 0) this.#pool.shrink()
     if (this.#settleWaiters.length === 0) return

@@ -83,7 +83,8 @@ export class RecordPreparer<K, V> {
     scratch.timestamp = timestamp
     scratch.acceptedMs = nowMs
     scratch.partition = partition
-    scratch.choose = partition === null && this.#partitioner !== null ? this.#chooser(this.#partitioner, record) : null
+    scratch.choose =
+      partition === null && this.#partitioner !== null ? this.#bindPartitioner(this.#partitioner, record) : null
     this.#checkSize(topic, scratch.recordBytes)
     return scratch
   }
@@ -96,7 +97,10 @@ export class RecordPreparer<K, V> {
     onWarning?.(warning)
   }
 
-  #chooser(partitioner: Partitioner<K, V>, record: ProducerRecord<K, V>): (partitionCount: number) => number | null {
+  #bindPartitioner(
+    partitioner: Partitioner<K, V>,
+    record: ProducerRecord<K, V>,
+  ): (partitionCount: number) => number | null {
     return (partitionCount) => {
       try {
         return partitioner(record, partitionCount)

@@ -23,8 +23,8 @@ export interface ProducerRecord<K = Bytes, V = Bytes> {
  * Rejects unknown fields, so that a misspelled one is not silently ignored. `offset` and `leaderEpoch` are allowed, so
  * that a consumed record can be forwarded unchanged.
  *
- * This runs for every record, so it uses a switch. That takes about 30 ns, a quarter of the time of a table or set
- * lookup.
+ * This runs for every record, so it uses a switch. The check then takes about 30 ns, a quarter of the time that it
+ * takes with a table or set lookup.
  * Errors: INVALID_RECORD naming the field.
  */
 export function checkFields(record: ProducerRecord<unknown, unknown>): void {
@@ -53,8 +53,8 @@ export function missingField(record: ProducerRecord<unknown, unknown>): Stratalo
 }
 
 function notARecordError(given: unknown): StratalogError {
-  const what = given === null ? 'null' : `a ${typeof given}`
-  return invalidRecord({ topic: undefined }, 'record', `is an object, not ${what}`)
+  const actualType = given === null ? 'null' : `a ${typeof given}`
+  return invalidRecord({ topic: undefined }, 'record', `is an object, not ${actualType}`)
 }
 
 /** The field names, for error messages. The compiler checks that they match ProducerRecord. */
@@ -72,16 +72,16 @@ function checkUnknown(record: ProducerRecord<unknown, unknown>, name: string): v
   if (!Object.hasOwn(record, name) || (record as unknown as Record<string, unknown>)[name] === undefined) return
   const names = Object.keys(FIELDS)
   const nearest = nearestName(name, names)
-  const instead = nearest === null ? `its fields are ${names.join(', ')}` : `did you mean ${nearest}?`
-  throw invalidRecord(record, name, `has the unknown field ${name}: ${instead}`)
+  const suggestion = nearest === null ? `its fields are ${names.join(', ')}` : `did you mean ${nearest}?`
+  throw invalidRecord(record, name, `has the unknown field ${name}: ${suggestion}`)
 }
 
-function invalidRecord({ topic }: { readonly topic: unknown }, field: string, what: string): StratalogError {
-  const isNamed = typeof topic === 'string'
-  return new StratalogError('INVALID_RECORD', `a record${isNamed ? ` for topic ${topic}` : ''} ${what}`, {
+function invalidRecord({ topic }: { readonly topic: unknown }, field: string, complaint: string): StratalogError {
+  const hasTopic = typeof topic === 'string'
+  return new StratalogError('INVALID_RECORD', `a record${hasTopic ? ` for topic ${topic}` : ''} ${complaint}`, {
     hint: 'A record is {topic, key, value, headers, partition, timestamp}; topic and value are needed.',
     metadata: { field },
-    ...(isNamed ? { topic } : {}),
+    ...(hasTopic ? { topic } : {}),
   })
 }
 

@@ -11,10 +11,13 @@ const SEND_OPTIONS: OptionNames<SendOptions> = { signal: true }
 /** The default argument. `signalOf` recognizes it by reference and skips validation. */
 export const NO_OPTIONS: SendOptions = {}
 
-/** Validates the options and returns their signal. Runs for every `send`. Errors: INVALID_CONFIG for an unknown option. */
+/**
+ * Validates the options and returns their signal. Runs for every `send`.
+ * Errors: INVALID_CONFIG for an unknown option.
+ */
 export function signalOf(method: string, options: SendOptions): AbortSignal | undefined {
   if (options === NO_OPTIONS) return undefined
-  // `records.map(producer.send, producer)` passes the record's index as `options`.
+  // A non-object is tolerated, because `records.map(producer.send, producer)` passes the record's index as `options`.
   if (typeof options === 'object') checkOptions(method, options, SEND_OPTIONS)
   return options.signal
 }

@@ -56,11 +56,11 @@ export class SendWindow implements BatchBound {
     return underWayBytes + pendingBytes < boundBytes
   }
 
-  sent(message: object, bytes: number, nowMs: number): void {
+  onSent(message: object, bytes: number, nowMs: number): void {
     this.#inFlight.set(message, this.#linkRate.sent(bytes, nowMs))
   }
 
-  acknowledged(message: object, nowMs: number): void {
+  onAcknowledged(message: object, nowMs: number): void {
     const transfer = this.#inFlight.get(message)
     if (transfer === undefined) return
     this.#inFlight.delete(message)

@@ -46,6 +46,7 @@ export interface SenderEnvironment {
   readonly after: (ms: number, callback: () => void) => () => void
   /** Uniform in [0, 1). */
   readonly random: () => number
+  /** Returns the partition's leader from the cached metadata, without a request. */
   readonly leaderOf: (topic: string, partition: number) => KnownLeader
   /**
    * Refreshes the metadata of these partitions. Resolves with `null` or the error, and never rejects. Backs off after

@@ -23,8 +23,8 @@ import type { SenderEnvironment, SenderQueues } from './sender-environment.ts'
 import type { LostRecords } from './unconfirmed-batches.ts'
 
 /**
- * Which callers lingering would delay: `for-space` if some wait for buffer space, `for-all` if some wait for a flush,
- * and null if none is waiting.
+ * What the application's pending calls are waiting for: `for-space` for buffer space, `for-all` for a flush, and null
+ * if no call is waiting. Batches do not linger while a call is waiting.
  */
 export type WaitingCallers = 'for-space' | 'for-all' | null
 
@@ -85,6 +85,7 @@ export class Sender {
     return oldestMs === Infinity ? 0 : this.#options.environment.now() - Math.max(oldestMs, this.#lastResponseMs)
   }
 
+  /** Schedules a scan of the queues, which sends the batches that are ready. */
   wake(): void {
     if (this.#scheduled || this.#closed) return
     this.#scheduled = true
@@ -120,7 +121,7 @@ export class Sender {
   removeQueue(queue: PartitionQueue): void {
     this.#options.accumulator.active.delete(queue)
     for (const stream of this.#streams.values()) stream.abandon(queue)
-    this.#lookups.succeeded(queue)
+    this.#lookups.resetBackoff(queue)
   }
 
   /** With `acks: 'none'`: resolves when every batch written so far is confirmed or reported as undelivered. */
@@ -128,7 +129,7 @@ export class Sender {
     await Promise.all(Array.from(this.#streams.values(), (stream) => stream.confirm()))
   }
 
-  /** Lowest number among the `enqueue` records that are written but not confirmed; Infinity if there is none. */
+  /** The lowest record number of the written but unconfirmed `enqueue` records; Infinity if there is none. */
   get oldestUnconfirmed(): number {
     return Math.min(...Array.from(this.#streams.values(), (stream) => stream.oldestUnconfirmed))
   }
@@ -156,7 +157,7 @@ export class Sender {
     this.#armTimer(nowMs)
   }
 
-  /** Puts the queue's next batch on the stream to its leader; false when it must wait. */
+  /** Puts the queue's next batch on the stream to its leader. Returns false if no batch can be sent now. */
   #sendOne(queue: PartitionQueue, nowMs: number, waiting: WaitingCallers): boolean {
     if (queue.leaderSuspect) {
       this.#lookups.request(queue)
@@ -164,12 +165,12 @@ export class Sender {
     }
     const leader = this.#options.environment.leaderOf(queue.topic, queue.partition)
     const stream = leader.kind === 'leader' ? this.#streamTo(leader.broker) : null
-    if (leader.kind === 'leader' && queue.noteLeader(leader.leaderEpoch)) stream?.resetBackoff()
+    if (leader.kind === 'leader' && queue.updateLeaderEpoch(leader.leaderEpoch)) stream?.resetBackoff()
     if (stream?.isDeposed) this.#lookups.request(queue)
     if (stream !== null) queue.batchBound = stream.batchBound
     // A caller that waits for a flush adds no more records, so the batch would not grow.
-    const growthMs = waiting === 'for-all' ? 0 : (stream?.growthMs(nowMs) ?? 0)
-    if (!queue.prepare(nowMs, waiting !== null, growthMs)) return false
+    const fillDelayMs = waiting === 'for-all' ? 0 : (stream?.fillDelayMs(nowMs) ?? 0)
+    if (!queue.prepare(nowMs, waiting !== null, fillDelayMs)) return false
     if (leader.kind === 'missing') {
       queue.failAll(leader.error)
       return false
@@ -217,7 +218,7 @@ export class Sender {
   #onAck({ queue, batch }: InFlightBatch, ack: BatchAck): void {
     const nowMs = this.#options.environment.now()
     this.#lastResponseMs = nowMs
-    this.#lookups.succeeded(queue)
+    this.#lookups.resetBackoff(queue)
     this.#options.drainRate.acknowledged(batch, nowMs)
     queue.onAck(batch, ack, nowMs)
     this.#onBatchReturned(queue)
@@ -231,7 +232,7 @@ export class Sender {
       'batch rejected',
     )
     queue.onError(batch, error, environment.now())
-    this.#noteLeader(queue, broker, error)
+    this.#updateLeaderFromError(queue, broker, error)
     // The topic's size limit has changed. The lookup fetches the new one for later batches.
     if (error.code === 'MESSAGE_TOO_LARGE') this.#lookups.request(queue)
     this.#onBatchReturned(queue)
@@ -242,10 +243,10 @@ export class Sender {
     const { topic, partition } = error
     if (topic === null) return
     const queue = this.#options.accumulator.queuesOf(topic).find((each) => each.partition === partition)
-    if (queue !== undefined) this.#noteLeader(queue, broker, error)
+    if (queue !== undefined) this.#updateLeaderFromError(queue, broker, error)
   }
 
-  #noteLeader(queue: PartitionQueue, broker: BrokerAddress, error: StratalogError): void {
+  #updateLeaderFromError(queue: PartitionQueue, broker: BrokerAddress, error: StratalogError): void {
     const isNewLeader = this.#options.environment.applyLeader(error)
     if (needsLeaderLookup(error) && !isNewLeader) this.#markLeaderSuspect(queue, broker)
   }
@@ -279,10 +280,10 @@ export class Sender {
     const level = error.code === 'SESSION_ENDED' ? 'debug' : 'warn'
     this.#options.logger[level](fields, 'the produce stream ended; its batches will be sent again')
     for (const { queue } of lost) this.#markLeaderSuspect(queue, broker)
-    this.#onLost(lost, error)
+    this.#retryLostBatches(lost, error)
   }
 
-  #onLost(lost: readonly InFlightBatch[], error: StratalogError): void {
+  #retryLostBatches(lost: readonly InFlightBatch[], error: StratalogError): void {
     const byQueue = new Map<PartitionQueue, ProducerBatch[]>()
     for (const { queue, batch } of lost) {
       this.#options.drainRate.failed(batch)
@@ -304,14 +305,14 @@ export class Sender {
       else if (error === null) queue.leaderSuspect = false
     }
     if (error === null) this.#rerouteFromSilentBrokers(topic)
-    this.#lookUpSilent()
+    this.#lookUpSilentLeaders()
     this.wake()
   }
 
   /**
    * Looks up the leaders of partitions on silent brokers, repeatedly, until the broker responds or the leader changes.
    */
-  #lookUpSilent(): void {
+  #lookUpSilentLeaders(): void {
     const { environment } = this.#options
     for (const stream of this.#streams.values()) {
       const queues = stream.silentQueues(environment.now())
@@ -337,7 +338,7 @@ export class Sender {
         )
         logger.warn({ broker, topic, partition: queue.partition }, 'a silent broker lost its leadership')
         stream.isDeposed = true
-        this.#onLost(stream.abandon(queue), error)
+        this.#retryLostBatches(stream.abandon(queue), error)
       }
     }
   }
@@ -363,7 +364,7 @@ export class Sender {
       if (silentAtMs > nowMs) atMs = Math.min(atMs, silentAtMs)
     }
     atMs = Math.max(atMs, this.#nextScanMs)
-    // Do not replace a timer that is due: under load it would never fire.
+    // Keep a timer that fires no later than `atMs`. If each scan replaced the timer, it would never fire under load.
     if (atMs === Infinity || atMs >= this.#timerAtMs) return
     this.#cancelTimer()
     this.#timerAtMs = atMs
@@ -378,8 +379,8 @@ export class Sender {
     if (lateMs >= PAUSE_MS && nowMs >= this.#graceEndMs + GRACE_INTERVAL_MS) {
       this.#graceEndMs = nowMs + GRACE_MS
     }
-    this.#lookUpSilent()
-    // Node runs timers before it reads sockets: read the responses that have arrived before anything times out.
+    this.#lookUpSilentLeaders()
+    // Node runs timers before it reads sockets. Defer the check, so that responses that have arrived are read first.
     this.#options.environment.soon(() => this.#options.environment.soon(() => this.#checkTimeouts()))
     this.#drain()
   }

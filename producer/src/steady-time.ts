@@ -13,26 +13,27 @@ const TOLERANCE_MS = 25
 
 export class SteadyTime {
   /** Total amount by which the system time was set forward. */
-  #aheadMs = 0
+  #systemClockOffsetMs = 0
+  /** The readings of this clock and of the monotonic clock at their last comparison. */
   #comparedMs = Date.now()
   #comparedMonotonicMs = performance.now()
 
   now(): number {
-    const nowMs = Date.now() - this.#aheadMs
+    const nowMs = Date.now() - this.#systemClockOffsetMs
     const sinceMs = nowMs - this.#comparedMs
-    return sinceMs >= 0 && sinceMs < COMPARE_INTERVAL_MS ? nowMs : this.#compare(nowMs)
+    return sinceMs >= 0 && sinceMs < COMPARE_INTERVAL_MS ? nowMs : this.#correctForClockJump(nowMs)
   }
 
   /** Converts a value that `now` has just returned to system time. */
   dateOf(nowMs: number): number {
-    return nowMs + this.#aheadMs
+    return nowMs + this.#systemClockOffsetMs
   }
 
-  #compare(nowMs: number): number {
+  #correctForClockJump(nowMs: number): number {
     const monotonicMs = performance.now()
     const jumpMs = Math.round(nowMs - this.#comparedMs - (monotonicMs - this.#comparedMonotonicMs))
     const hasJumped = Math.abs(jumpMs) > TOLERANCE_MS
-    if (hasJumped) this.#aheadMs += jumpMs
+    if (hasJumped) this.#systemClockOffsetMs += jumpMs
     this.#comparedMs = hasJumped ? nowMs - jumpMs : nowMs
     this.#comparedMonotonicMs = monotonicMs
     return this.#comparedMs

@@ -61,7 +61,7 @@ export class TopicBuffer {
   readonly #configuredBatchBytesMax: number
   readonly #queueOf: (partition: number) => PartitionQueue
   /** The partition for records without a key; -1 before the first. */
-  #sticky = -1
+  #stickyPartition = -1
 
   constructor(name: string, batchBytesMax: number, queueOf: (partition: number) => PartitionQueue) {
     this.name = name
@@ -70,7 +70,7 @@ export class TopicBuffer {
     this.#queueOf = queueOf
   }
 
-  describe(topic: TopicMetadata): void {
+  applyMetadata(topic: TopicMetadata): void {
     this.partitionCount = topic.partitions.length
     this.batchBytesMax = batchBytesMaxOf(topic, this.#configuredBatchBytesMax)
     for (let partition = this.queues.length; partition < this.partitionCount; partition++) {
@@ -81,22 +81,22 @@ export class TopicBuffer {
   /** The queue for a record. Errors: UNKNOWN_TOPIC_OR_PARTITION for a partition that does not exist. */
   queueFor(record: PreparedRecord, random: () => number): PartitionQueue {
     const partition = chosenPartition(record, this.name, this.partitionCount)
-    return this.queues[partition ?? this.#choose(record, random)]!
+    return this.queues[partition ?? this.#choosePartition(record, random)]!
   }
 
   /**
    * Chooses the partition by key. Records without a key go to the same partition until its batch is sealed or full,
    * which produces larger batches.
    */
-  #choose({ key, recordBytes }: PreparedRecord, random: () => number): number {
+  #choosePartition({ key, recordBytes }: PreparedRecord, random: () => number): number {
     if (key !== null) return partitionForKey(key, this.partitionCount)
-    if (this.#sticky < 0) {
-      this.#sticky = Math.floor(random() * this.partitionCount)
-      return this.#sticky
+    if (this.#stickyPartition < 0) {
+      this.#stickyPartition = Math.floor(random() * this.partitionCount)
+      return this.#stickyPartition
     }
-    const queue = this.queues[this.#sticky]!
+    const queue = this.queues[this.#stickyPartition]!
     if (!queue.hasSpaceFor(recordBytes, this.batchBytesMax)) queue.seal()
-    if (queue.open === null) this.#sticky = (this.#sticky + 1) % this.partitionCount
-    return this.#sticky
+    if (queue.open === null) this.#stickyPartition = (this.#stickyPartition + 1) % this.partitionCount
+    return this.#stickyPartition
   }
 }

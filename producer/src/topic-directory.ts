@@ -21,7 +21,7 @@ export interface DirectoryOptions {
   readonly now: () => number
   readonly accumulator: RecordAccumulator
   readonly config: ProducerConfig
-  /** Puts a record into a batch; releases its memory when it throws. */
+  /** Puts a record into a batch. On an error, releases the record's buffer memory. */
   readonly append: (topic: TopicBuffer, record: PreparedRecord) => ProducerBatch
   /** Releases the memory of a record that is in no batch. */
   readonly release: (bytes: number) => void
@@ -30,40 +30,45 @@ export interface DirectoryOptions {
 export class TopicDirectory {
   readonly #options: DirectoryOptions
   readonly #topics = new Map<string, TopicBuffer>()
-  readonly #describing = new Map<string, Promise<void>>()
+  readonly #metadataRequests = new Map<string, Promise<void>>()
   readonly #closing = new AbortController()
   readonly #stopListening: () => void
-  #last: TopicBuffer | null = null
+  /** The topic that was used last, cached to avoid a map lookup per record. */
+  #lastUsedTopic: TopicBuffer | null = null
 
   constructor(options: DirectoryOptions) {
     this.#options = options
     this.#stopListening = options.metadata.onChange((name) => {
       const known = options.metadata.peek(name)
       const topic = this.#topics.get(name)
-      if (known !== undefined && topic !== undefined && topic.partitionCount > 0) topic.describe(known)
+      if (known !== undefined && topic !== undefined && topic.partitionCount > 0) topic.applyMetadata(known)
     })
   }
 
   topic(name: string): TopicBuffer {
-    if (this.#last?.name === name) return this.#last
+    if (this.#lastUsedTopic?.name === name) return this.#lastUsedTopic
     let topic = this.#topics.get(name)
     if (topic === undefined) {
       const { accumulator, config, metadata } = this.#options
       topic = new TopicBuffer(name, config.batchBytesMax, (partition) => accumulator.queue(name, partition))
       this.#topics.set(name, topic)
       const known = metadata.peek(name)
-      if (known !== undefined) topic.describe(known)
+      if (known !== undefined) topic.applyMetadata(known)
     }
-    this.#last = topic
+    this.#lastUsedTopic = topic
     return topic
   }
 
   /** Buffers a copy of the record until its topic's metadata has arrived. */
-  wait(topic: TopicBuffer, record: PreparedRecord, callbacks: Pick<WaitingRecord, 'appended' | 'failed'>): void {
+  bufferUntilMetadata(
+    topic: TopicBuffer,
+    record: PreparedRecord,
+    callbacks: Pick<WaitingRecord, 'appended' | 'failed'>,
+  ): void {
     topic.waiting.push({ record: { ...record }, ...callbacks })
-    if (this.#describing.has(topic.name)) return
-    const done = this.#describe(topic).finally(() => this.#describing.delete(topic.name))
-    this.#describing.set(topic.name, done)
+    if (this.#metadataRequests.has(topic.name)) return
+    const done = this.#fetchMetadata(topic).finally(() => this.#metadataRequests.delete(topic.name))
+    this.#metadataRequests.set(topic.name, done)
   }
 
   /** How long the oldest record has waited for its topic's metadata, in ms; 0 if none is waiting. */
@@ -75,8 +80,8 @@ export class TopicDirectory {
     return oldestMs === Infinity ? 0 : this.#options.now() - oldestMs
   }
 
-  async described(): Promise<void> {
-    while (this.#describing.size > 0) await Promise.all(this.#describing.values())
+  async waitForMetadata(): Promise<void> {
+    while (this.#metadataRequests.size > 0) await Promise.all(this.#metadataRequests.values())
   }
 
   close(error: StratalogError): void {
@@ -85,7 +90,7 @@ export class TopicDirectory {
     for (const { waiting } of this.#topics.values()) this.#failWaiting(waiting.splice(0), error)
   }
 
-  async #describe(topic: TopicBuffer): Promise<void> {
+  async #fetchMetadata(topic: TopicBuffer): Promise<void> {
     const { metadata, config } = this.#options
     let cause = new StratalogError('BROKER_NOT_AVAILABLE', 'no broker responded')
     for (let failureCount = 1; topic.waiting.length > 0; failureCount++) {
@@ -94,7 +99,7 @@ export class TopicDirectory {
       const cancelDeadline = startDeadline(deadlineMs - this.#options.now(), () => expiry.abort())
       const signal = AbortSignal.any([this.#closing.signal, expiry.signal])
       try {
-        topic.describe(await metadata.topic(topic.name, { signal }))
+        topic.applyMetadata(await metadata.topic(topic.name, { signal }))
         this.#appendWaiting(topic)
         return
       } catch (thrown) {
@@ -141,7 +146,7 @@ export class TopicDirectory {
 
   #remove(topic: TopicBuffer, error: StratalogError): void {
     this.#topics.delete(topic.name)
-    if (this.#last === topic) this.#last = null
+    if (this.#lastUsedTopic === topic) this.#lastUsedTopic = null
     this.#failWaiting(topic.waiting.splice(0), error)
   }
 

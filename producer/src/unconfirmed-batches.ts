@@ -9,7 +9,7 @@ import type { DeliveryFailure } from './record-ack.ts'
 /** Records that counted as sent, and were then rejected or not confirmed. */
 export interface LostRecords extends DeliveryFailure {
   readonly partition: number
-  /** Lowest number among the `enqueue` records; Infinity if there is none. */
+  /** The lowest record number (see EnqueuedRecords) of those that were sent with `enqueue`; Infinity if none was. */
   readonly firstUnawaited: number
 }
 
@@ -24,7 +24,7 @@ export class UnconfirmedBatches {
     return this.#batches.size
   }
 
-  /** Lowest number among the `enqueue` records added since the last `clear`; Infinity if there is none. */
+  /** The lowest record number of the `enqueue` records added since the last `clear`; Infinity if there is none. */
   get oldestUnawaited(): number {
     return this.#oldestUnawaited
   }

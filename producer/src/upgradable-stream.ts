@@ -20,8 +20,8 @@ import type { ProduceHandlers, ProduceStream } from './sender-environment.ts'
 type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
 
 /**
- * A data connection is requested once this many bytes are written within BULK_WINDOW_MS. A slower link stays on the gRPC
- * stream, where flow control makes progress visible.
+ * A data connection is requested once this many bytes are written within BULK_WINDOW_MS. A slower link stays on the
+ * gRPC stream, where flow control makes progress visible.
  */
 const BULK_BYTES = 4 * 1024 * 1024
 const BULK_WINDOW_MS = 1000
@@ -80,6 +80,7 @@ export class UpgradableStream implements ProduceStream {
     this.#socket?.destroy()
   }
 
+  /** Adds `bytes` to the current window, and returns whether the throughput justifies a data connection. */
   #isBulk(bytes: number): boolean {
     const nowMs = performance.now()
     if (nowMs - this.#recentSinceMs > BULK_WINDOW_MS) {

@@ -24254,4 +24254,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: 73e0de53382ed09aca9c01320c4a1d69441f6b52961f28348f03302f91a59fdd
+// Seal: 622b0c7395d3197eaa6665e76a7762433ed2c4758cbd20c7273bed29b161ea4d

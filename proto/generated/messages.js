@@ -32946,4 +32946,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 2d92a0cb3ddb3f69fec21280c82970ef41f829f0d60a57b161674b5728d63444
+// Seal: f9bab293094c00042681fba4416fb8f294dc7a3caa06b010c24485deae11c25b

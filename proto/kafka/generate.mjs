@@ -22,7 +22,7 @@ const apis = requests.map((request) => ({
   response: messages.find((each) => each.kind === 'response' && each.apiKey === request.apiKey),
 }))
 const records = messages.filter(({ kind }) => kind !== 'request' && kind !== 'response')
-/** Few files, because a broker loads all of them. The types are separate because they are never loaded at run time. */
+/** The output files. There are few, because a broker loads all the code. Types, which it never loads, are separate. */
 const files = new Map([
   ['api-types.ts', typesModule(apis.flatMap(({ request, response }) => [request, response]))],
   ['apis.ts', codeModule('api-types.ts', apis.map(apiCode))],
@@ -48,7 +48,7 @@ if (process.argv.includes('--check')) {
 
 function parseSchema(text) {
   const parsed = []
-  /** The field lists that are open, by depth. */
+  /** The message and the structures that enclose the current line, by indentation depth. */
   let open = []
   for (const line of text.split('\n')) {
     if (line === '' || line.startsWith('#')) continue
@@ -191,7 +191,7 @@ function defaultOf(field, owner) {
   return INTEGERS.has(type) ? String(Number(field.default)) : field.default
 }
 
-/** @returns a condition on `messageVersion`, or null when it always holds within `all`. */
+/** Returns code that tests whether `messageVersion` is in `range`; null if that holds for every version in `all`. */
 function versionTest(range, all) {
   const isFrom = range[0] <= all[0]
   const isTo = range[1] >= all[1]
@@ -300,7 +300,7 @@ function writersOf(owner, message) {
   ]
 }
 
-/** A field of `message`, or its default where it is left out. */
+/** Returns code for the value of a field of `message`, or for its default if the field is omitted. */
 function givenValue(field, owner) {
   const value = `message.${field.name}`
   const fallback = defaultOf(field, owner).replace(/^{.*/, '{}')
@@ -309,7 +309,7 @@ function givenValue(field, owner) {
     : `${value} ?? ${fallback}`
 }
 
-/** Whether a field of `message` differs from its default. */
+/** Returns code that tests whether a field of `message` differs from its default. */
 function isSet(field, owner, of = 'message') {
   const value = `${of}.${field.name}`
   const fallback = defaultOf(field, owner)

@@ -3,7 +3,7 @@
  * RELEASE`.
  *
  * FOLDER holds the `*.json` files of `common/message` in kafka-clients.jar and of the same directories in the jars of
- * the group, transaction and share coordinators. Only facts are imported: names, types, versions, tags, defaults.
+ * the group, transaction and share coordinators. Only names, types, versions, tags and defaults are imported.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -30,7 +30,7 @@ export interface CommittedOffsets {
 const VERSION = '0'
 const LINE = /^(\S+) ([0-9a-f]{32}) (\d{1,10}) (\d{1,16}) (\d{1,16})$/
 
-/** Returns the line without its line break. */
+/** Encodes one replica's line of the file, without the line break. */
 export function encodeCommittedOffsetsLine(offsets: CommittedOffsets): string {
   const { topic, topicId, partition, logStartOffset, committedEnd } = offsets
   invariant(logStartOffset <= committedEnd, 'the log start offset must not exceed the committed end')
@@ -43,7 +43,7 @@ export function encodeCommittedOffsets(lines: Iterable<string>): Buffer {
   return Buffer.from([VERSION, String(all.length), ...all, ''].join('\n'))
 }
 
-/** Null when the file is incomplete or malformed, as it may be after a power failure. */
+/** Decodes the file. Returns null if it is incomplete or malformed, as it may be after a power failure. */
 export function decodeCommittedOffsets(bytes: Uint8Array): CommittedOffsets[] | null {
   const lines = Buffer.from(bytes).toString('utf8').split('\n')
   const [version, count] = lines

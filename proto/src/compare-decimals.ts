@@ -1,6 +1,6 @@
 /** Compares numbers as they are written in JSON, by all of their digits. Pure. */
 
-/** -0.5e3 is { sign: -1, digits: '5', exponent: 3 }: 0.5 times ten to the exponent. */
+/** A number as sign * 0.digits * 10^exponent. For example, -500 is { sign: -1, digits: '5', exponent: 3 }. */
 interface Decimal {
   readonly sign: -1 | 0 | 1
   /** The significant digits, without leading or trailing zeros; empty for zero. */

@@ -5,7 +5,7 @@ export function formatCount(count: number): string {
   return String(Math.trunc(count)).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
-/** `1 record`, `1,234 records`. */
+/** Formats a count with its noun: `1 record`, `1,234 records`. */
 export function counted(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }

@@ -5,8 +5,8 @@
  */
 export function decodeText(bytes: Uint8Array): string {
   const [first, second] = bytes
-  const isLittle = first === 0xff && second === 0xfe
-  const encoding = isLittle ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
+  const isUtf16Le = first === 0xff && second === 0xfe
+  const encoding = isUtf16Le ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch (cause) {

@@ -39,8 +39,8 @@ export function jsonMembers(text: string): JsonMember[] {
 }
 
 /**
- * The text of each item.
- * @param text a list that `JSON.parse` accepts.
+ * Returns the source text of each item of an array.
+ * @param text an array that `JSON.parse` accepts.
  */
 export function jsonItems(text: string): string[] {
   const items: string[] = []
@@ -54,7 +54,7 @@ export function jsonItems(text: string): string[] {
   return items
 }
 
-/** In valid JSON, every character up to U+0020 between tokens is white space. */
+/** Skips white space. In valid JSON, every character up to U+0020 between tokens is white space. */
 function skipSpace(text: string, from: number): number {
   let at = from
   while (text.charCodeAt(at) <= SPACE) at++
@@ -72,9 +72,9 @@ function stringEnd(text: string, start: number): number {
 }
 
 function isEscaped(text: string, at: number): boolean {
-  let slashCount = 0
-  while (text.charCodeAt(at - 1 - slashCount) === BACKSLASH) slashCount++
-  return slashCount % 2 === 1
+  let backslashCount = 0
+  while (text.charCodeAt(at - 1 - backslashCount) === BACKSLASH) backslashCount++
+  return backslashCount % 2 === 1
 }
 
 function valueEnd(text: string, start: number): number {
@@ -86,7 +86,7 @@ function valueEnd(text: string, start: number): number {
   return at
 }
 
-/** `charCodeAt` gives NaN after the end of the text. */
+/** Whether the character ends a number or literal. That includes NaN, which `charCodeAt` returns past the end. */
 function isScalarEnd(code: number): boolean {
   return !(code > SPACE) || code === COMMA || code === CURLY_CLOSE || code === SQUARE_CLOSE
 }

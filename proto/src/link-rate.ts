@@ -65,6 +65,7 @@ export class LineRate {
     return this.#isMeasured
   }
 
+  /** Bytes that were sent and are not acknowledged yet. */
   get underWayBytes(): number {
     return this.#inFlightBytes
   }
@@ -91,6 +92,7 @@ export class LineRate {
     return this.#inFlightBytes / (this.bytesPerMs ?? UNKNOWN_RATE)
   }
 
+  /** Records a sent message. Pass the result to `delivered` or `lost`. */
   sent(bytes: number, nowMs: number): UnderWay {
     if (this.#inFlightBytes === 0) this.#deliveredMs = nowMs
     this.#inFlightBytes += bytes
@@ -103,6 +105,7 @@ export class LineRate {
     }
   }
 
+  /** Records the acknowledgement of a message, and updates the rate estimate. */
   delivered(message: UnderWay, nowMs: number): void {
     this.#inFlightBytes -= message.bytes
     this.#deliveredBytes += message.bytes
@@ -110,9 +113,9 @@ export class LineRate {
     const delayMs = Math.max(1, nowMs - message.sentMs)
     this.#minDelayMs = Math.min(this.#minDelayMs, delayMs)
     const rate = (this.#deliveredBytes - message.deliveredBytes) / Math.max(1, nowMs - message.deliveredMs)
-    const showsLimit = message.isFull || delayMs > this.#minDelayMs + QUEUE_MS
-    if (showsLimit) this.#isMeasured = true
-    if (showsLimit && nowMs - this.#periodStartMs >= PERIOD_MS) {
+    const wasLinkLimited = message.isFull || delayMs > this.#minDelayMs + QUEUE_MS
+    if (wasLinkLimited) this.#isMeasured = true
+    if (wasLinkLimited && nowMs - this.#periodStartMs >= PERIOD_MS) {
       this.#previousPeriodRate = this.#rate
       this.#rate = 0
       this.#periodStartMs = nowMs

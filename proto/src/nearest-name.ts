@@ -19,17 +19,17 @@ export function nearestName(name: string, candidates: readonly string[]): string
  * a time.
  */
 function editDistance(a: string, b: string): number {
-  let before: readonly number[] = []
+  let previousRow: readonly number[] = []
   let row: readonly number[] = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {
     const next = [i]
     for (let j = 1; j <= b.length; j++) {
       const replaced = row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)
-      const isExchange = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
-      const exchanged = isExchange ? before[j - 2]! + 1 : replaced
-      next.push(Math.min(replaced, exchanged, row[j]! + 1, next[j - 1]! + 1))
+      const isTransposition = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]
+      const transposed = isTransposition ? previousRow[j - 2]! + 1 : replaced
+      next.push(Math.min(replaced, transposed, row[j]! + 1, next[j - 1]! + 1))
     }
-    before = row
+    previousRow = row
     row = next
   }
   return row[b.length]!

@@ -72,8 +72,8 @@ export function unknownOption(
 ): StratalogError {
   const nearest = nearestName(name, names) ?? names.find((known) => isPrefixMatch(known, name)) ?? null
   const known = `it takes ${names.join(', ')}`
-  const instead = Object.hasOwn(advice, name) ? advice[name] : nearest === null ? known : `did you mean ${nearest}?`
-  return new StratalogError('INVALID_CONFIG', `${functionName} has no option ${shortText(name, 100)}: ${instead}`, {
+  const suggestion = Object.hasOwn(advice, name) ? advice[name] : nearest === null ? known : `did you mean ${nearest}?`
+  return new StratalogError('INVALID_CONFIG', `${functionName} has no option ${shortText(name, 100)}: ${suggestion}`, {
     hint: `For ${functionName}: ${known}. Remove options that belong elsewhere.`,
     metadata: { field: name, ...(nearest === null ? {} : { nearest }) },
   })
@@ -86,6 +86,6 @@ function isPrefixMatch(known: string, name: string): boolean {
 }
 
 function notObjectError(functionName: string, given: unknown): StratalogError {
-  const what = Array.isArray(given) ? 'a list' : given === null ? 'null' : `a ${typeof given}`
-  return new StratalogError('INVALID_CONFIG', `${functionName} takes an object of options, not ${what}`)
+  const actualType = Array.isArray(given) ? 'a list' : given === null ? 'null' : `a ${typeof given}`
+  return new StratalogError('INVALID_CONFIG', `${functionName} takes an object of options, not ${actualType}`)
 }

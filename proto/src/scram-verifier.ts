@@ -5,7 +5,7 @@ import type { SCRAM_MECHANISMS } from './access-codes.ts'
 
 type Mechanism = keyof typeof SCRAM_MECHANISMS
 
-/** Must be kept secret: together with one intercepted exchange, it lets an attacker authenticate as the user. */
+/** A stored password. Keep it secret: with one intercepted exchange, it lets an attacker authenticate as the user. */
 export interface ScramVerifier {
   readonly salt: Buffer
   readonly storedKey: Buffer
@@ -27,7 +27,7 @@ export async function newScramVerifier(
   return scramVerifierOf(mechanism, await saltPassword(mechanism, password, salted), salted)
 }
 
-/** Takes milliseconds on the thread pool. */
+/** Computes SCRAM's SaltedPassword with PBKDF2, which takes some milliseconds on the thread pool. */
 export function saltPassword(
   mechanism: Mechanism,
   password: string,

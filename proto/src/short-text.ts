@@ -9,6 +9,7 @@
 /** Lone surrogates cannot be encoded in UTF-8, and decoders in other languages would reject the whole message. */
 const LONE_SURROGATES = /\p{Surrogate}/gu
 
+/** The space reserved for the note that replaces the middle. */
 const MARK_LENGTH_MAX = 45
 
 /**

@@ -11,21 +11,21 @@ interface VersionRange {
   readonly last: number
 }
 
-/** Later versions run with V8's defaults until `node --v8-options` has been checked against the table. */
-const LAST_CHECKED = 1406
-const ALL: VersionRange = { first: 1103, last: LAST_CHECKED }
+/** The newest V8 version whose `node --v8-options` was checked against the table. Later versions get no flags. */
+const LAST_CHECKED_VERSION = 1406
+const ALL_VERSIONS: VersionRange = { first: 1103, last: LAST_CHECKED_VERSION }
 
 export const V8_FLAGS = {
-  'allocation-site-pretenuring': ALL,
-  'external-memory-accounted-in-global-limit': { first: 1306, last: LAST_CHECKED },
-  'heap-growing-percent': ALL,
-  'invocation-count-for-turbofan': { first: 1204, last: LAST_CHECKED },
-  maglev: ALL,
-  'parallel-scavenge': ALL,
+  'allocation-site-pretenuring': ALL_VERSIONS,
+  'external-memory-accounted-in-global-limit': { first: 1306, last: LAST_CHECKED_VERSION },
+  'heap-growing-percent': ALL_VERSIONS,
+  'invocation-count-for-turbofan': { first: 1204, last: LAST_CHECKED_VERSION },
+  maglev: ALL_VERSIONS,
+  'parallel-scavenge': ALL_VERSIONS,
   'scavenger-max-new-space-capacity-mb': { first: 1204, last: 1306 },
-  'semi-space-growth-factor': ALL,
-  sparkplug: ALL,
-  turbofan: ALL,
+  'semi-space-growth-factor': ALL_VERSIONS,
+  sparkplug: ALL_VERSIONS,
+  turbofan: ALL_VERSIONS,
 } as const satisfies Readonly<Record<string, VersionRange>>
 
 export type V8Flags = { readonly [Name in keyof typeof V8_FLAGS]?: number | boolean }

@@ -1,6 +1,6 @@
 /**
- * Writes or reads with our own client, which takes its credentials from STRATALOG_TLS_CA, _USER and _PASSWORD: see
- * README.md.
+ * Writes or reads with Stratalog's client, which takes its credentials from STRATALOG_TLS_CA, STRATALOG_USER and
+ * STRATALOG_PASSWORD. See README.md.
  */
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'

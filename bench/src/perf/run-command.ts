@@ -8,7 +8,7 @@ import { runWorkload } from './run-workload.ts'
 import { readTargets, type Target } from './targets/target.ts'
 import { readWorkloads, selectWorkloads, type Workload } from './workload/workload.ts'
 
-/** Settings of docs/config.md by name. */
+/** Broker settings by name; see docs/config.md. */
 type Settings = Readonly<Record<string, string>>
 
 interface RunFlags {
@@ -27,7 +27,7 @@ export function runCommand(): Command {
     .option('--rounds <n>', "number of rounds; default: the workload's", parsePositiveInteger)
     .option('--scale <share>', "fraction of the workload's data and time", parseScale, 1)
     .option('--only <names>', 'run only these systems, comma-separated', (text: string) => text.split(','), [])
-    .option('--set <name=value>', "a setting of Stratalog's brokers; repeatable", setting, {})
+    .option('--set <name=value>', "a setting of Stratalog's brokers; repeatable", parseSetting, {})
     .option(
       '--out <dir>',
       'directory for data and results, on the disk to be measured',
@@ -64,7 +64,7 @@ function parsePositiveInteger(text: string): number {
   return value
 }
 
-function setting(text: string, previous: Settings): Settings {
+function parseSetting(text: string, previous: Settings): Settings {
   const at = text.indexOf('=')
   if (at < 1) throw new InvalidArgumentError('expected name=value')
   return { ...previous, [text.slice(0, at)]: text.slice(at + 1) }

@@ -7,14 +7,14 @@ import type { TurnRecord } from './results/turn-record.ts'
 import type { ContenderInfo, WorkloadRun } from './results/workload-run.ts'
 import { KNOWN_SCENARIOS } from './scenarios/known-scenarios.ts'
 import type { ScenarioContext } from './scenarios/scenario.ts'
-import { inOrder, turnDirectory } from './scenarios/turns.ts'
+import { planTurns, turnDirectory } from './scenarios/turns.ts'
 import { type Contender, parseContender } from './systems/contender.ts'
 import type { Workload } from './workload/workload.ts'
 
 export interface RunOptions extends Pick<ScenarioContext, 'scale' | 'outDirectory' | 'brokerSettings' | 'nodeFlags'> {
   /** Default: the workload's. */
   readonly rounds?: number | undefined
-  /** Names of systems; empty = all. */
+  /** Runs only the systems with these names. If empty, all systems run. */
   readonly only: readonly string[]
 }
 
@@ -32,7 +32,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
   if (profiles !== null) await rm(profiles, { recursive: true, force: true })
   const turns: TurnRecord[] = []
   using progress = new RunProgress(workload.name)
-  progress.begin(inOrder(contenders, rounds).map(({ contender }) => contender.name))
+  progress.begin(planTurns(contenders, rounds).map(({ contender }) => contender.name))
   const samples = await scenario(workload.parameters, {
     ...options,
     contenders,

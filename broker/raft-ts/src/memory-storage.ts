@@ -10,7 +10,7 @@ import type { PersistRequest } from './core/ready.ts'
 import type { HardState, InitialState, RaftStorage, Snapshot } from './core/storage.ts'
 
 export interface MemoryStorageOptions {
-  /** Default: no members, as for a node that joins. */
+  /** The initial configuration. Default: no members, as for a node that joins an existing group. */
   readonly confState?: ConfState
   /** Start of the log. Default 0. */
   readonly start?: Position
@@ -132,7 +132,7 @@ export class MemoryStorage<D> implements RaftStorage<D> {
     this.#snapshot = { position, term, confState, confPosition: Math.min(this.#confPosition, position), data }
   }
 
-  /** Drops what lies below a boundary. */
+  /** Drops the entries below `position`, which must be an entry boundary. */
   compactTo(position: Position): void {
     if (position <= this.#start) return
     const term = this.termAt(position)

@@ -42,7 +42,7 @@ export class RawNode<D> {
   readonly #raft: Raft<D>
   readonly #builder: ReadyBuilder<D>
 
-  /** Errors: RaftOptionsError for an invalid option; RaftInvariantError if the stored state is inconsistent. */
+  /** Throws RaftOptionsError for an invalid option, and RaftInvariantError if the stored state is inconsistent. */
   constructor(options: RaftOptions<D>) {
     this.#raft = startRaft(resolveOptions(options))
     this.#builder = new ReadyBuilder(this.#raft)
@@ -116,7 +116,7 @@ export class RawNode<D> {
     startElection(this.#raft, this.#raft.options.preVote ? 'pre-vote' : 'vote')
   }
 
-  /** Acts as if the election timeout had expired, unless a leader is known. */
+  /** Stands for election as if the election timeout had expired, unless a reachable leader is known. */
   standNow(): void {
     const raft = this.#raft
     if (raft.leaderId !== NO_NODE && !raft.tracker.isLost(raft.leaderId)) return
@@ -152,7 +152,7 @@ export class RawNode<D> {
     return applyConfChange(this.#raft, change, end)
   }
 
-  /** Never throws because of a message; returns why it was refused. */
+  /** Handles a message from another node. Never throws for an invalid message, but returns why it was refused. */
   step(message: Message<D>): StepResult {
     const verdict = validateMessage(this.#raft, message)
     return verdict.kind === 'accepted' ? step(this.#raft, message) : verdict
@@ -163,7 +163,7 @@ export class RawNode<D> {
     return this.#builder.hasReady()
   }
 
-  /** All work since the last call. */
+  /** Returns all work that has accumulated since the last call. */
   ready(): Ready<D> {
     return this.#builder.ready()
   }
@@ -176,7 +176,7 @@ export class RawNode<D> {
     return this.#builder.persisted(request)
   }
 
-  /** The application has applied everything up to `position`. */
+  /** Reports that the application has applied everything up to `position`. */
   applied(position: Position): ReportResult {
     return applied(this.#raft, position)
   }
@@ -208,9 +208,9 @@ export class RawNode<D> {
   /** Pauses or resumes sending entries to `id`. Entries in flight to it count as lost. */
   holdOff(id: NodeId, isHeldOff: boolean): void {
     const peer = this.#raft.tracker.get(id)
-    if (peer === undefined || peer.heldOff === isHeldOff) return
+    if (peer === undefined || peer.entriesPaused === isHeldOff) return
     reportUnreachable(this.#raft, id)
-    peer.heldOff = isHeldOff
+    peer.entriesPaused = isHeldOff
   }
 
   /**

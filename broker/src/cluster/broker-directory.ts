@@ -10,7 +10,7 @@ import { invariant } from '@stratalog/proto'
 import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
 import {
   addressesOf,
-  isReachable,
+  isDialable,
   type PeerAddress,
   type PeerIdentity,
   type PeerRoute,
@@ -41,21 +41,21 @@ export class BrokerDirectory {
   addresses(): Map<number, PeerRoute> {
     const { brokerId, configured, registrationRoutes, image } = this.#options
     const { brokers, removedBrokers } = image()
-    const found = new Map<number, PeerAddress[]>()
+    const addressesById = new Map<number, PeerAddress[]>()
     const add = (id: number, addresses: readonly PeerAddress[]): void => {
       if (id === brokerId || (removedBrokers.has(id) && !brokers.has(id))) return
-      const known = found.get(id) ?? []
-      found.set(id, known)
-      for (const address of addresses) if (!known.some((each) => isSame(each, address))) known.push(address)
+      const known = addressesById.get(id) ?? []
+      addressesById.set(id, known)
+      for (const address of addresses) if (!known.some((each) => isSameAddress(each, address))) known.push(address)
     }
     for (const [id, address] of configured) add(id, [address])
-    const newer = registrationRoutes()
+    const routesFromRegistration = registrationRoutes()
     for (const { brokerId: id, peerHost: host, peerPort: port } of brokers.values()) {
-      const route = newer.get(id)
+      const route = routesFromRegistration.get(id)
       add(id, [...(route === undefined ? [] : addressesOf(route)), { host, port }])
     }
-    for (const [id, route] of newer) if (!brokers.has(id)) add(id, addressesOf(route))
-    return new Map([...found].map(([id, known]) => [id, routeTo(known)]))
+    for (const [id, route] of routesFromRegistration) if (!brokers.has(id)) add(id, addressesOf(route))
+    return new Map([...addressesById].map(([id, known]) => [id, routeTo(known)]))
   }
 
   /** Returns the brokers in the settings that have left the cluster. */
@@ -70,9 +70,12 @@ export class BrokerDirectory {
     const { brokerId, clusterId, image } = this.#options
     const code = 'BROKER_NOT_AVAILABLE'
     if (peer.brokerId === brokerId) return { reason: `it has this broker's own id, ${brokerId}`, code }
-    const own = clusterId()
-    if (own !== null && peer.clusterId !== null && own !== peer.clusterId) {
-      return { reason: `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, this one to ${own}`, code }
+    const ownClusterId = clusterId()
+    if (ownClusterId !== null && peer.clusterId !== null && ownClusterId !== peer.clusterId) {
+      return {
+        reason: `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, this one to ${ownClusterId}`,
+        code,
+      }
     }
     if (!isRemovedDirectory(image(), peer.directoryId)) return null
     const reason = `broker ${peer.brokerId} with data directory ${peer.directoryId} was decommissioned`
@@ -100,14 +103,17 @@ export class BrokerDirectory {
   }
 }
 
-function isSame(left: PeerAddress, right: PeerAddress): boolean {
+function isSameAddress(left: PeerAddress, right: PeerAddress): boolean {
   return left.host === right.host && left.port === right.port
 }
 
-/** @param known at least one address, in order of preference. */
+/**
+ * Builds a route from a broker's addresses. Wildcard addresses are left out, unless there are no others.
+ * @param known at least one address, in order of preference.
+ */
 function routeTo(known: readonly PeerAddress[]): PeerRoute {
-  const useful = known.filter(isReachable)
-  const [first, ...alternatives] = useful.length > 0 ? useful : known
+  const reachable = known.filter(isDialable)
+  const [first, ...alternatives] = reachable.length > 0 ? reachable : known
   invariant(first !== undefined, 'a broker that is known has an address')
   return alternatives.length === 0 ? first : { ...first, alternatives }
 }

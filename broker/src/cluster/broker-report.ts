@@ -96,8 +96,8 @@ export function reportLedPartitions(
   for (const partition of registry.all()) {
     if (filter.topics !== undefined && !filter.topics.has(partition.topic)) continue
     if (!partition.isServing) continue
-    const wanted = partitionImageOf(image, partition)
-    if (wanted !== null) statuses.push(statusAtLeader(partition, wanted))
+    const partitionImage = partitionImageOf(image, partition)
+    if (partitionImage !== null) statuses.push(statusAtLeader(partition, partitionImage))
   }
   return statuses
 }
@@ -105,16 +105,16 @@ export function reportLedPartitions(
 /** Returns the status of a partition whose leader is unknown or does not respond. */
 export function statusWithoutLeader(
   name: { readonly topic: string; readonly topicId: string; readonly partition: number },
-  wanted: PartitionImage,
+  partitionImage: PartitionImage,
   isUp: (brokerId: number) => boolean,
 ): PartitionStatus {
-  const replicas = replicasOf(wanted).map((replica) => missingReplicaStatus(replica, isUp(replica.brokerId)))
+  const replicas = replicasOf(partitionImage).map((replica) => missingReplicaStatus(replica, isUp(replica.brokerId)))
   return {
     ...name,
     leaderId: null,
     leaderEpoch: 0,
     replicas,
-    target: wanted.target?.map(({ brokerId }) => brokerId) ?? null,
+    target: partitionImage.target?.map(({ brokerId }) => brokerId) ?? null,
     problems: ['leaderless'],
     log: null,
   }
@@ -123,15 +123,15 @@ export function statusWithoutLeader(
 /** Describes the members of a Raft group as the leader sees them, plus the replicas that are missing from it. */
 export function replicaStatuses(
   states: readonly ReplicaState[],
-  wanted: readonly ReplicaId[],
+  assignedReplicas: readonly ReplicaId[],
   leader: { readonly brokerId: number; readonly logEndOffset: number },
 ): ReplicaStatus[] {
   const members = states.map((state) => statusOf(state, leader))
-  const known = new Set(states.map(({ nodeId }) => nodeId))
-  const absent = wanted
-    .filter((replica) => !known.has(nodeOfReplica(replica)))
+  const memberNodeIds = new Set(states.map(({ nodeId }) => nodeId))
+  const absent = assignedReplicas
+    .filter((replica) => !memberNodeIds.has(nodeOfReplica(replica)))
     .map((replica) => missingReplicaStatus(replica, false))
-  const order = wanted.map(({ brokerId }) => brokerId)
+  const order = assignedReplicas.map(({ brokerId }) => brokerId)
   const rank = ({ brokerId }: ReplicaStatus): number => {
     const index = order.indexOf(brokerId)
     return index === -1 ? order.length : index
@@ -139,16 +139,16 @@ export function replicaStatuses(
   return [...members, ...absent].sort((a, b) => rank(a) - rank(b) || a.generation - b.generation)
 }
 
-function statusAtLeader(partition: Partition, wanted: PartitionImage): PartitionStatus {
+function statusAtLeader(partition: Partition, partitionImage: PartitionImage): PartitionStatus {
   const { topic, topicId, partition: id } = partition
   const { logStartOffset, highWatermark, visibleEnd, logEndOffset } = partition.bounds()
   const { leaderId, leaderEpoch, diskFull, hasDiskSpace, ...log } = partition.describe()
   const { logBytes, segmentCount, writtenBytesPerSecond } = log
   const brokerId = leaderId ?? -1
-  const replicas = replicaStatuses(partition.replicaStates(), replicasOf(wanted), { brokerId, logEndOffset })
+  const replicas = replicaStatuses(partition.replicaStates(), replicasOf(partitionImage), { brokerId, logEndOffset })
   const problems: PartitionProblemKind[] = []
-  const inSync = replicas.filter(({ role, isLive, isCaughtUp }) => isVoter(role) && isLive && isCaughtUp).length
-  if (inSync < wanted.replicas.length) problems.push('under-replicated')
+  const inSyncCount = replicas.filter(({ role, isLive, isCaughtUp }) => isVoter(role) && isLive && isCaughtUp).length
+  if (inSyncCount < partitionImage.replicas.length) problems.push('under-replicated')
   if (diskFull || !hasDiskSpace) problems.push('disk-full')
   return {
     topic,
@@ -157,7 +157,7 @@ function statusAtLeader(partition: Partition, wanted: PartitionImage): Partition
     leaderId,
     leaderEpoch,
     replicas,
-    target: wanted.target?.map((replica) => replica.brokerId) ?? null,
+    target: partitionImage.target?.map((replica) => replica.brokerId) ?? null,
     problems,
     log: { logStartOffset, highWatermark, visibleEnd, logBytes, segmentCount, writtenBytesPerSecond },
   }

@@ -21,7 +21,7 @@ export interface ClusterDiskSpaceOptions {
   readonly fileSystem: FileSystem
   /** A directory on the disk to measure. */
   readonly directory: string
-  /** Space reserved for requests that free space; null for a fraction of the disk. */
+  /** Space reserved for requests that free space; null selects a default, which is a fraction of the disk's size. */
   readonly reserveBytes: number | null
   readonly clock: Clock
   readonly peers: Pick<Peers, 'isUp'>
@@ -43,7 +43,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   readonly #options: ClusterDiskSpaceOptions
   readonly #localMonitor: DiskSpaceMonitor
   readonly #peerReports = new Map<number, DiskSpaceReport>()
-  readonly #cancel: () => void
+  readonly #cancelTimer: () => void
   #isAmple = true
   #lowSinceMs: number | null = null
 
@@ -54,19 +54,20 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
       query: async () => (await fileSystem.space?.(directory)) ?? null,
       clock,
       reserveBytes,
-      onLevel: (level, before) => this.#onLevel(level, before),
+      onLevel: (level, previousLevel) => this.#onLevel(level, previousLevel),
       onQueryFailed: (err) => logger.warn({ directory, err }, 'the free space of the disk cannot be measured'),
     })
     requests.serve(DISK_SPACE_REPORT, ({ level }, { brokerId }) => {
-      this.#receive(brokerId, level)
+      this.#receiveReport(brokerId, level)
       return null
     })
-    this.#cancel = clock.every(REPORT_INTERVAL_MS, () => {
+    this.#cancelTimer = clock.every(REPORT_INTERVAL_MS, () => {
       this.#dropExpired()
-      if (rejectsWrites(this.#localMonitor.level)) this.#report()
+      if (rejectsWrites(this.#localMonitor.level)) this.#sendReports()
     })
   }
 
+  /** Whether every broker, including this one, has enough disk space to accept writes. */
   get isAmple(): boolean {
     return this.#isAmple
   }
@@ -92,15 +93,15 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   }
 
   async stop(): Promise<void> {
-    this.#cancel()
+    this.#cancelTimer()
     await this.#localMonitor.stop()
   }
 
-  spend(bytes: number): void {
+  reserve(bytes: number): void {
     this.#localMonitor.spend(bytes)
   }
 
-  written(bytes: number): void {
+  onWritten(bytes: number): void {
     this.#localMonitor.written(bytes)
   }
 
@@ -124,22 +125,22 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
       : (this.#peerReports.get(brokerId)?.level ?? 'ample')
   }
 
-  #onLevel(level: DiskSpaceLevel, before: DiskSpaceLevel): void {
+  #onLevel(level: DiskSpaceLevel, previousLevel: DiskSpaceLevel): void {
     const { logger, onChange } = this.#options
     const { space, unclaimedBytes, limits } = this.#localMonitor
     const fields = { freeBytes: unclaimedBytes, totalBytes: space?.totalBytes, reserveBytes: limits?.reserveBytes }
     this.#lowSinceMs = level === 'ample' ? null : (this.#lowSinceMs ?? this.#options.clock.nowMs())
-    const isWorse = DISK_SPACE_LEVELS.indexOf(level) > DISK_SPACE_LEVELS.indexOf(before)
+    const isWorse = DISK_SPACE_LEVELS.indexOf(level) > DISK_SPACE_LEVELS.indexOf(previousLevel)
     if (!isWorse)
       logger.info(fields, rejectsWrites(level) ? 'the disk has a little more space' : 'the disk has space again')
     else if (level === 'low') logger.warn({ ...fields, hint: HINT }, 'the disk is nearly full')
     else logger.error({ ...fields, hint: HINT }, `the disk is full: ${LEVEL_DESCRIPTIONS[level]}`)
     this.#updateIsAmple()
-    if (rejectsWrites(level) || rejectsWrites(before)) this.#report()
+    if (rejectsWrites(level) || rejectsWrites(previousLevel)) this.#sendReports()
     onChange()
   }
 
-  #report(): void {
+  #sendReports(): void {
     const { brokerId, peers, requests, brokerIds } = this.#options
     for (const id of brokerIds()) {
       if (id === brokerId || !peers.isUp(id)) continue
@@ -150,7 +151,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     }
   }
 
-  #receive(brokerId: number, level: DiskSpaceLevel): void {
+  #receiveReport(brokerId: number, level: DiskSpaceLevel): void {
     if (rejectsWrites(level)) this.#peerReports.set(brokerId, { level, validUntilMs: this.#nowMs + REPORT_VALID_MS })
     else this.#peerReports.delete(brokerId)
     this.#updateIsAmple()

@@ -12,7 +12,7 @@ export interface TopicIdPartition {
 export interface DeleteRecordsRequest extends TopicIdPartition {
   /** First offset to keep; null for the visible end. */
   readonly beforeOffset: number | null
-  /** Validates the request without deleting anything. */
+  /** Whether to only validate the request, without deleting anything. */
   readonly validateOnly: boolean
 }
 
@@ -26,8 +26,8 @@ export interface PartitionLeader {
 /** This broker's view of partition leadership. */
 export interface PartitionLeaders {
   /**
-   * Uses Raft if this broker holds a replica, and the leaders' announcements otherwise. O(1). A partition's epoch never
-   * decreases.
+   * Returns a partition's leader, in O(1): from Raft if this broker holds a replica, and from the leaders'
+   * announcements otherwise. The epoch that is returned for a partition never decreases.
    */
   leaderOf(topicId: string, partition: number): PartitionLeader
   /**

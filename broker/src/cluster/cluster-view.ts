@@ -69,8 +69,8 @@ export class ClusterView implements PartitionLeaders {
   readonly #context: BrokerContext
   readonly #options: ClusterViewOptions
   readonly #listeners = new Listeners()
-  readonly #lost = new LostBrokers()
-  /** Whether a call of {@link changed} is scheduled. */
+  readonly #lostBrokers = new LostBrokers()
+  /** Whether a call of {@link notifyChanged} is scheduled. */
   #isNotificationScheduled = false
 
   constructor(context: BrokerContext, options: ClusterViewOptions) {
@@ -79,7 +79,13 @@ export class ClusterView implements PartitionLeaders {
     this.leaderRequests = new LeaderRequests(context, this)
     const { requests, registry, image } = context
     requests.serve(BROKER_REPORT, () => {
-      return reportBroker(registry, this.replicaProblems(), options.process(), options.hostProblems(), this.#lost.all())
+      return reportBroker(
+        registry,
+        this.replicaProblems(),
+        options.process(),
+        options.hostProblems(),
+        this.#lostBrokers.all(),
+      )
     })
     requests.serve(LED_PARTITIONS, ({ topics }) => {
       return reportLedPartitions(registry, image(), topics === null ? {} : { topics: new Set(topics) })
@@ -96,7 +102,7 @@ export class ClusterView implements PartitionLeaders {
       group !== undefined && group.leaderEpoch >= announced.leaderEpoch
         ? { leaderId: group.leaderId, leaderEpoch: group.leaderEpoch }
         : announced
-    return this.#ifUp(known)
+    return this.#clearLeaderIfDown(known)
   }
 
   /**
@@ -104,10 +110,10 @@ export class ClusterView implements PartitionLeaders {
    * {@link leaderOf} may return a newly elected leader that does not serve yet.
    */
   servingLeaderOf(topicId: string, partition: number): PartitionLeader {
-    return this.#ifUp(this.#options.leaders.get(topicId, partition))
+    return this.#clearLeaderIfDown(this.#options.leaders.get(topicId, partition))
   }
 
-  #ifUp(leader: PartitionLeader): PartitionLeader {
+  #clearLeaderIfDown(leader: PartitionLeader): PartitionLeader {
     if (leader.leaderId === null || this.#isUp(leader.leaderId)) return leader
     return { leaderId: null, leaderEpoch: leader.leaderEpoch }
   }
@@ -141,24 +147,27 @@ export class ClusterView implements PartitionLeaders {
     return this.#listeners.add(listener)
   }
 
-  /** Like {@link changed}, but coalesced per event loop turn, because a failure changes thousands of partitions. */
+  /**
+   * Schedules {@link notifyChanged} as a microtask. Calls are coalesced, because a broker failure changes the leaders
+   * of thousands of partitions.
+   */
   leadersChanged(): void {
     if (this.#isNotificationScheduled) return
     this.#isNotificationScheduled = true
     queueMicrotask(() => {
       this.#isNotificationScheduled = false
-      this.changed()
+      this.notifyChanged()
     })
   }
 
   /** Notifies listeners that a leader, a connection or the metadata changed. */
-  changed(): void {
+  notifyChanged(): void {
     const { image, clock } = this.#context
-    this.#lost.update(image().brokers.keys(), (id) => this.#isUp(id), clock.nowMs())
+    this.#lostBrokers.update(image().brokers.keys(), (id) => this.#isUp(id), clock.nowMs())
     this.#listeners.notify()
   }
 
-  /** See PeerIdentity.foundingId. */
+  /** The random id chosen when the cluster was first formed; null while it is unknown. See PeerIdentity.foundingId. */
   get foundingId(): string | null {
     return this.#options.foundingId()
   }
@@ -227,20 +236,20 @@ export class ClusterView implements PartitionLeaders {
       [...this.liveness().keys()].map((id) => this.#query(id, LED_PARTITIONS, request, timeoutMs)),
     )
     // If two brokers report the same partition, the one with the higher epoch is the leader.
-    const led = new Map<string, PartitionStatus>()
+    const statusByKey = new Map<string, PartitionStatus>()
     for (const status of responses.flatMap((each) => each ?? [])) {
       const key = raftGroupKey(status.topicId, status.partition)
-      if ((led.get(key)?.leaderEpoch ?? -1) < status.leaderEpoch) led.set(key, status)
+      if ((statusByKey.get(key)?.leaderEpoch ?? -1) < status.leaderEpoch) statusByKey.set(key, status)
     }
     const topics = [...image().topicsByName.values()]
       .filter(({ name }) => filter.topics === undefined || filter.topics.has(name))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
     return topics.flatMap(({ name, topicId, partitions }) =>
-      partitions.map((wanted) => {
-        const { partition } = wanted
+      partitions.map((partitionImage) => {
+        const { partition } = partitionImage
         return (
-          led.get(raftGroupKey(topicId, partition)) ??
-          statusWithoutLeader({ topic: name, topicId, partition }, wanted, (id) => this.#isUp(id))
+          statusByKey.get(raftGroupKey(topicId, partition)) ??
+          statusWithoutLeader({ topic: name, topicId, partition }, partitionImage, (id) => this.#isUp(id))
         )
       }),
     )
@@ -258,13 +267,13 @@ export class ClusterView implements PartitionLeaders {
 
   /**
    * Deletes records at the partition's leader.
-   * Errors: those of RecordDeletion.delete; LEADER_NOT_AVAILABLE, UNKNOWN_TOPIC_ID.
+   * Errors: LEADER_NOT_AVAILABLE, UNKNOWN_TOPIC_ID, and any error of RecordDeletion.delete.
    */
-  deleteRecords(order: DeleteRecordsRequest): Promise<DeletionOutcome> {
-    return this.leaderRequests.deleteRecords(order)
+  deleteRecords(request: DeleteRecordsRequest): Promise<DeletionOutcome> {
+    return this.leaderRequests.deleteRecords(request)
   }
 
-  /** Errors: LEADER_NOT_AVAILABLE if no active controller responds. */
+  /** Queries the active controller for the metadata quorum's status. Errors: LEADER_NOT_AVAILABLE if none responds. */
   async quorum(): Promise<QuorumStatus> {
     const controllerId = this.controllerId()
     const response = controllerId === null ? null : await this.#query(controllerId, QUORUM, null)

@@ -6,17 +6,17 @@ import { partitionForKey } from '@stratalog/proto'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
 
 /**
- * Returns the broker of the preferred replica. If that broker is down, the choice is a hash of the partition, which
- * spreads its partitions over the other brokers. All brokers with the same view of who is up choose the same replica.
- * Returns null if too few replicas are up to elect a leader.
+ * Returns the broker of the preferred replica. If that broker is down, a hash of the partition selects a live replica,
+ * which spreads the failed broker's partitions over the others. All brokers that agree on which brokers are up choose
+ * the same replica. Returns null if too few replicas are up to elect a leader.
  */
 export function contactReplicaOf(
   topicId: string,
   { partition, replicas }: Pick<PartitionImage, 'partition' | 'replicas'>,
   isUp: (brokerId: number) => boolean,
 ): number | null {
-  const up = replicas.filter(({ brokerId }) => isUp(brokerId))
-  if (2 * up.length <= replicas.length) return null
-  if (up[0] === replicas[0]) return up[0]!.brokerId
-  return up[partitionForKey(`${topicId}-${partition}`, up.length)]!.brokerId
+  const liveReplicas = replicas.filter(({ brokerId }) => isUp(brokerId))
+  if (2 * liveReplicas.length <= replicas.length) return null
+  if (liveReplicas[0] === replicas[0]) return liveReplicas[0]!.brokerId
+  return liveReplicas[partitionForKey(`${topicId}-${partition}`, liveReplicas.length)]!.brokerId
 }

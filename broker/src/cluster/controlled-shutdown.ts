@@ -20,12 +20,12 @@ interface Transfer {
 /**
  * Resolves when this broker has no transferable leadership left, or after `timeoutMs`.
  *
- * @param served the partitions that this broker currently serves.
+ * @param servedPartitions the partitions that this broker currently serves.
  * @param mayLead whether a broker is a suitable leader.
  */
 export async function transferAllLeaderships(
   { brokerId, clock }: Pick<BrokerContext, 'brokerId' | 'clock'>,
-  served: () => Iterable<Partition>,
+  servedPartitions: () => Iterable<Partition>,
   mayLead: (brokerId: number) => boolean,
   timeoutMs: number,
 ): Promise<void> {
@@ -34,12 +34,12 @@ export async function transferAllLeaderships(
   const stopping = new Set<number>()
   const deadlineMs = clock.monotonicMs() + timeoutMs
   /** @returns whether nothing is left to transfer. */
-  const transfer = (): boolean => {
+  const startTransfers = (): boolean => {
     let count = 0
-    for (const partition of served()) {
+    for (const partition of servedPartitions()) {
       const { leaderEpoch } = partition.bounds()
-      const before = transfers.get(partition)
-      if (before !== undefined && before.leaderEpoch < leaderEpoch) stopping.add(before.to)
+      const earlierTransfer = transfers.get(partition)
+      if (earlierTransfer !== undefined && earlierTransfer.leaderEpoch < leaderEpoch) stopping.add(earlierTransfer.to)
       const successor = bestSuccessor(partition, brokerId, (id) => mayLead(id) && !stopping.has(id))
       if (successor === null) continue
       partition.setPriority(LEAVING_PRIORITY)
@@ -49,7 +49,7 @@ export async function transferAllLeaderships(
     }
     return count === 0
   }
-  while (!transfer() && clock.monotonicMs() < deadlineMs) {
+  while (!startTransfers() && clock.monotonicMs() < deadlineMs) {
     await new Promise<void>((resolve) => {
       clock.schedule(CHECK_INTERVAL_MS, resolve)
     })

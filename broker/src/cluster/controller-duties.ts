@@ -33,13 +33,13 @@ export interface ControllerDutiesOptions {
 }
 
 const INTERVAL_MS = 100
-/** Rounds between two attempts to remove a broker that is being emptied. */
+/** Rounds between two attempts to remove a broker that is being decommissioned. */
 const ROUNDS_PER_REMOVAL = 10
 
 export class ControllerDuties {
   readonly #context: Pick<BrokerContext, 'clock' | 'logger'>
   readonly #options: ControllerDutiesOptions
-  readonly #cancel: () => void
+  readonly #cancelTimer: () => void
   /** When this broker first tried to write the cluster's first records. */
   #foundingSinceMs: number | null = null
   /**
@@ -54,11 +54,11 @@ export class ControllerDuties {
   constructor(context: Pick<BrokerContext, 'clock' | 'logger'>, options: ControllerDutiesOptions) {
     this.#context = context
     this.#options = options
-    this.#cancel = context.clock.every(INTERVAL_MS, () => this.#run())
+    this.#cancelTimer = context.clock.every(INTERVAL_MS, () => this.#run())
   }
 
   close(): void {
-    this.#cancel()
+    this.#cancelTimer()
   }
 
   /**
@@ -71,19 +71,19 @@ export class ControllerDuties {
     const ids = [...controllers.keys()].sort((a, b) => a - b)
     this.#foundingSinceMs ??= nowMs
     const waitedMs = nowMs - this.#foundingSinceMs
-    const founded = ids.filter((id) => this.#options.foundingIdOf(id) !== null)
-    if (founded.length > 0) {
+    const idsWithMetadata = ids.filter((id) => this.#options.foundingIdOf(id) !== null)
+    if (idsWithMetadata.length > 0) {
       // A newly elected leader of an existing cluster also reaches this point until it has applied its log, so the
       // error is logged only after a delay.
-      if (waitedMs >= FOUNDING_WAIT_MS) this.#reportExistingCluster(founded)
+      if (waitedMs >= FOUNDING_WAIT_MS) this.#reportExistingCluster(idsWithMetadata)
       return
     }
     const featureLevel = foundingLevel(ids.map(featureLevelMaxOf), waitedMs, neededLevel)
     if (featureLevel === null) return
     this.#newClusterId ??= newClusterId()
     const clusterId = identity().clusterId ?? this.#newClusterId
-    const first = ids.map((brokerId) => ({ brokerId, generation: 0 }))
-    await controller.foundCluster({ clusterId, controllers: first, featureLevel })
+    const initialControllers = ids.map((brokerId) => ({ brokerId, generation: 0 }))
+    await controller.foundCluster({ clusterId, controllers: initialControllers, featureLevel })
   }
 
   #reportExistingCluster(controllerIds: readonly number[]): void {
@@ -100,28 +100,28 @@ export class ControllerDuties {
     if (!controller.isLeader) return
     const { image } = controller
     if (image.clusterId === null) {
-      this.#attempt('the cluster could not be founded', () => this.foundCluster())
+      this.#tryStep('the cluster could not be founded', () => this.foundCluster())
       return
     }
     const { voters, learners } = metadataMembers(image)
-    const isSettled = partition().reconcile(voters, learners) === 'done'
+    const isQuorumReconciled = partition().reconcile(voters, learners) === 'done'
     if (this.#roundCount++ % ROUNDS_PER_REMOVAL !== 0) return
     maybeTransferLeadership()
     const leaving = [...image.brokers.values()].find(({ isDecommissioning }) => isDecommissioning)
     // A controller that was replaced still votes until the Raft group has removed it.
-    if (leaving === undefined || !isSettled) return
+    if (leaving === undefined || !isQuorumReconciled) return
     const { brokerId } = leaving
-    this.#attempt(`broker ${brokerId} could not be decommissioned`, () => controller.maybeRemoveBroker(brokerId))
+    this.#tryStep(`broker ${brokerId} could not be decommissioned`, () => controller.maybeRemoveBroker(brokerId))
   }
 
-  /** Runs one step at a time. A failed step is retried in a later round. */
-  #attempt(failure: string, step: () => Promise<unknown>): void {
+  /** Starts `step`, unless another step is still running. A failed step is retried in a later round. */
+  #tryStep(failureMessage: string, step: () => Promise<unknown>): void {
     if (this.#isBusy) return
     this.#isBusy = true
     step()
       .catch((error: unknown) => {
         if (isStratalogError(error) && error.retriable) return
-        this.#context.logger.warn({ err: error }, failure)
+        this.#context.logger.warn({ err: error }, failureMessage)
       })
       .finally(() => {
         this.#isBusy = false

@@ -7,7 +7,7 @@ function setUp() {
   const time = { nowMs: 0 }
   const brokers = new ForeignBrokers({ monotonicMs: () => time.nowMs })
   const add = (brokerId: number, fields: Partial<ForeignPeer> = {}): void =>
-    brokers.add({ brokerId, reason: 'why', isDialled: true, isOtherFounding: true, ...fields })
+    brokers.add({ brokerId, reason: 'why', isDialled: true, hasOtherFoundingId: true, ...fields })
   return { time, brokers, add }
 }
 
@@ -34,12 +34,12 @@ test('the quorum is replaced only if a foreign broker keeps responding at the ad
     for (const id of ids) add(id, fields)
     time.nowMs += forMs
     for (const id of ids) add(id, fields)
-    return brokers.replacedQuorum([1, 2, 3], isStarting ? 'starting' : 'running')
+    return brokers.replacedQuorumError([1, 2, 3], isStarting ? 'starting' : 'running')
   }
   assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS)?.message, 'controllers 2, 3 were replaced: why')
   assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS - 1), null)
   assert.equal(replacedAfter([3, 4], REPLACED_AFTER_MS), null)
   assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS, { isDialled: false }), null)
-  assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS, { isOtherFounding: false }), null)
-  assert.ok(replacedAfter([2, 3], REPLACED_AFTER_MS, { isOtherFounding: false }, true))
+  assert.equal(replacedAfter([2, 3], REPLACED_AFTER_MS, { hasOtherFoundingId: false }), null)
+  assert.ok(replacedAfter([2, 3], REPLACED_AFTER_MS, { hasOtherFoundingId: false }, true))
 })

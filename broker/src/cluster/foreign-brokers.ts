@@ -26,7 +26,7 @@ interface Contact {
    * First and last time that a foreign broker answered an outgoing connection to the address known for this broker id;
    * null if that never happened.
    */
-  readonly replaced: { readonly firstMs: number; readonly lastMs: number; readonly isOtherFounding: boolean } | null
+  readonly replaced: { readonly firstMs: number; readonly lastMs: number; readonly hasOtherFoundingId: boolean } | null
 }
 
 export class ForeignBrokers {
@@ -38,11 +38,11 @@ export class ForeignBrokers {
     this.#clock = clock
   }
 
-  add({ brokerId, reason, isDialled, isOtherFounding }: ForeignPeer): void {
+  add({ brokerId, reason, isDialled, hasOtherFoundingId }: ForeignPeer): void {
     const atMs = this.#clock.monotonicMs()
     const before = this.#contacts.get(brokerId)?.replaced ?? null
-    const firstMs = before?.isOtherFounding === isOtherFounding ? before.firstMs : atMs
-    const replaced = isDialled ? { firstMs, lastMs: atMs, isOtherFounding } : before
+    const firstMs = before?.hasOtherFoundingId === hasOtherFoundingId ? before.firstMs : atMs
+    const replaced = isDialled ? { firstMs, lastMs: atMs, hasOtherFoundingId } : before
     this.#contacts.delete(brokerId)
     this.#contacts.set(brokerId, { reason, atMs, replaced })
     if (this.#contacts.size > BROKER_COUNT_MAX) this.#contacts.delete(this.#contacts.keys().next().value!)
@@ -69,10 +69,10 @@ export class ForeignBrokers {
    * different founding id, because clients would then reach two clusters with one cluster id. It keeps running if the
    * cluster id differs, since the other cluster may have been given these addresses by accident.
    */
-  replacedQuorum(controllerIds: readonly number[], phase: 'starting' | 'running'): StratalogError | null {
+  replacedQuorumError(controllerIds: readonly number[], phase: 'starting' | 'running'): StratalogError | null {
     const replacedIds = controllerIds.filter((id) => {
       const replaced = this.#contacts.get(id)?.replaced ?? null
-      if (replaced === null || (phase === 'running' && !replaced.isOtherFounding)) return false
+      if (replaced === null || (phase === 'running' && !replaced.hasOtherFoundingId)) return false
       return replaced.lastMs - replaced.firstMs >= REPLACED_AFTER_MS
     })
     const [firstId] = replacedIds

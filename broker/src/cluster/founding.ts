@@ -18,7 +18,7 @@ import type { KeyValueStore } from '../storage/key-value-store.ts'
 
 export interface FoundingOptions {
   readonly identity: () => PeerIdentity
-  /** Stores the founding id. `identity` has it as soon as this is called; it is durable when this resolves. */
+  /** Stores the founding id. `identity()` returns the id immediately; it is durable when the promise resolves. */
   readonly storeFoundingId: (foundingId: string) => Promise<void>
   readonly fileSystem: FileSystem
   readonly store: KeyValueStore
@@ -36,7 +36,7 @@ export class Founding {
 
   /**
    * Reads the founding id from the metadata log if none is stored. That happens after an upgrade from a release without
-   * founding ids, or after a crash before the id was stored. Errors: those of MetadataStore.load.
+   * founding ids, or after a crash before the id was stored. Errors: any error of MetadataStore.load.
    */
   async recover(): Promise<void> {
     const { identity, store, fileSystem, metadataDirectory, logger } = this.#options

@@ -15,20 +15,21 @@ export interface HostResourcesOptions extends ClusterDiskSpaceOptions {
   readonly closeIdleFiles: () => void
 }
 
-const SHORTAGES: Readonly<Record<Exclude<Shortage, 'disk'>, string>> = {
+const SHORTAGE_MESSAGES: Readonly<Record<Exclude<Shortage, 'disk'>, string>> = {
   files: 'it has too few file handles and is retrying: raise the limit of open files (`ulimit -n`, LimitNOFILE)',
   memory: 'it is out of memory and is retrying: give the host or its container more memory',
 }
 
 export class HostResources {
   readonly files: FileSystem
+  /** Tracks the free disk space of this broker and of the others. */
   readonly room: ClusterDiskSpace
   readonly #options: HostResourcesOptions
   readonly #retryingFiles: RetryingFileSystem
   readonly #forecast = new DiskForecast()
   readonly #stopSampling: () => void
   #reclaimer: SpaceReclaimer | null = null
-  #shortage: string | null = null
+  #shortageMessage: string | null = null
 
   constructor(options: HostResourcesOptions) {
     const { fileSystem, clock, closeIdleFiles, logger } = options
@@ -38,9 +39,9 @@ export class HostResources {
       clock,
       release: closeIdleFiles,
       onShortage: (shortage, err) => {
-        this.#shortage = shortage === null ? null : SHORTAGES[shortage]
-        if (this.#shortage === null) logger.info({}, 'files can be opened again')
-        else logger.error({ err }, this.#shortage)
+        this.#shortageMessage = shortage === null ? null : SHORTAGE_MESSAGES[shortage]
+        if (this.#shortageMessage === null) logger.info({}, 'files can be opened again')
+        else logger.error({ err }, this.#shortageMessage)
       },
     })
     this.files = this.#retryingFiles
@@ -77,7 +78,7 @@ export class HostResources {
 
   /** Returns shortages of file handles or memory, one sentence each. */
   shortages(): readonly string[] {
-    return this.#shortage === null ? [] : [this.#shortage]
+    return this.#shortageMessage === null ? [] : [this.#shortageMessage]
   }
 
   /** Makes opening a file fail immediately if no handle is free, so that a shutdown cannot wait indefinitely. */

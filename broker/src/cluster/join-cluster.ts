@@ -41,7 +41,7 @@ export class JoinCluster {
   readonly #client: RegistrationClient
   #lastRegistration = { metadataOffset: 0, peers: NO_ROUTES }
 
-  /** @param controller throws LEADER_NOT_AVAILABLE while this broker starts. */
+  /** @param controller returns the controller client; throws LEADER_NOT_AVAILABLE while this broker starts. */
   constructor(context: Context, options: JoinClusterOptions, controller: () => ControllerClient) {
     this.#context = context
     this.#options = options
@@ -61,13 +61,13 @@ export class JoinCluster {
       const response = await controller()
         .registerBroker(registration, from.featureLevelMax)
         .catch((error: unknown) => {
-          // The handshake does not catch this case while this broker has not stored its own cluster id yet.
+          // The handshake cannot detect a broker of another cluster until this broker has stored its own cluster id.
           if (isStratalogError(error, 'INCONSISTENT_CLUSTER_ID')) {
             options.onForeign({
               brokerId: from.brokerId,
               reason: error.message,
               isDialled: false,
-              isOtherFounding: false,
+              hasOtherFoundingId: false,
             })
           }
           throw error
@@ -87,12 +87,13 @@ export class JoinCluster {
     return this.#context.image().metadataOffset < metadataOffset ? peers : NO_ROUTES
   }
 
-  get hasOthers(): boolean {
+  /** Whether the address of at least one other broker is known. */
+  get knowsOtherBrokers(): boolean {
     return this.#addresses().length > 0
   }
 
   /**
-   * Errors: see {@link planJoin}.
+   * Decides how this broker enters the metadata quorum. Errors: see {@link planJoin}.
    * @param storedGeneration the generation of this broker's stored replica of the metadata log; null if there is none.
    */
   plan(storedGeneration: number | null): Promise<JoinPlan> {
@@ -101,13 +102,13 @@ export class JoinCluster {
       identity: identity(),
       storedGeneration,
       controllers,
-      queryController: (address) => this.#whoAmI(address),
+      queryController: (address) => this.#queryOwnRecord(address),
     })
   }
 
   /**
-   * Registers this broker.
-   * @param isLeader whether it leads the metadata log itself. Errors: see RegistrationClient.
+   * Registers this broker. Errors: see RegistrationClient.register.
+   * @param isLeader whether this broker leads the metadata log itself.
    */
   async register(isLeader: () => boolean = () => false): Promise<Registration> {
     const { identity, rack, clientAddress, peerAddress } = this.#options
@@ -134,7 +135,7 @@ export class JoinCluster {
     return this.#client.renewMetadataReplica({ brokerId: this.#options.identity().brokerId, generation })
   }
 
-  /** Rejects operations that wait for other brokers with `reason` (default: SHUTTING_DOWN). */
+  /** Aborts the operations that wait for other brokers. They reject with `reason` (default: SHUTTING_DOWN). */
   close(reason?: StratalogError): void {
     this.#client.close(reason)
   }
@@ -149,8 +150,8 @@ export class JoinCluster {
     throw new StratalogError('LEADER_NOT_AVAILABLE', `broker ${brokerId} has no metadata of the cluster`)
   }
 
-  /** Returns null if the other controller does not respond. */
-  async #whoAmI(address: PeerAddress): Promise<KnownBroker | null> {
+  /** Queries another controller for its record of this broker. Returns null if it does not respond. */
+  async #queryOwnRecord(address: PeerAddress): Promise<KnownBroker | null> {
     try {
       return await this.#context.requests.sendToAddress(address, WHO_AM_I, null)
     } catch (error) {

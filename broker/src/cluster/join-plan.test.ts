@@ -21,7 +21,7 @@ const controllers = new Map([3, 1, 2].map((id) => [id, address(id)]))
 
 function plan(facts: Partial<JoinPlanInputs>, answers: Readonly<Record<number, KnownBroker>> = {}) {
   const queryController = async ({ port }: PeerAddress) => answers[port] ?? null
-  return planJoin({ identity, storedGeneration: null, controllers, queryController: queryController, ...facts })
+  return planJoin({ identity, storedGeneration: null, controllers, queryController, ...facts })
 }
 
 test('a broker that has a metadata replica keeps it, whichever brokers are the controllers', async () => {

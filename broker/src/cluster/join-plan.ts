@@ -5,16 +5,16 @@
  * ```
  *  has a replica of the metadata log? ── yes ──> resume with that replica
  *        │ no
- *  one of the configured controllers? ── no ──> join: register with any broker, start an empty replica of the assigned generation
- *        │ yes
- *  known to the others with another data directory? ── yes ──> join (its disk was lost), unless too many controllers
- *        │ no                                                  have lost theirs to register it
+ *  one of the configured controllers? ── no ──> join: register with any broker, then start an empty replica of the
+ *        │ yes                                  assigned generation
+ *  known to the others with another data directory? ── yes ──> join (its disk was lost); fail if too few controllers
+ *        │ no                                                  still have their data to form a majority
  *  bootstrap (`found`): start as a voter of the initial configuration
  * ```
  * A controller that lost its disk and cannot reach any other controller starts as an initial controller. This is safe:
  * the others ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new
- * generation. If a majority of the controllers start this way, they found a new cluster. The brokers of the original
- * cluster reject the new one (founding.ts).
+ * generation. If a majority of the controllers start this way, they bootstrap a new cluster. The brokers of the
+ * original cluster reject the new one (founding.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
@@ -79,11 +79,15 @@ function checkMajorityHasData(
   responses: ReadonlyMap<number, KnownBroker | null>,
 ): void {
   const { controllerIds } = previousRecord
-  const emptied = controllerIds.filter((id) => id === brokerId || isEmpty(responses.get(id)))
-  if (!emptied.includes(brokerId) || controllerIds.length - emptied.length >= quorumOf(controllerIds.length)) return
+  const idsWithoutData = controllerIds.filter((id) => id === brokerId || isEmpty(responses.get(id)))
+  if (
+    !idsWithoutData.includes(brokerId) ||
+    controllerIds.length - idsWithoutData.length >= quorumOf(controllerIds.length)
+  )
+    return
   const text =
     `broker ${brokerId} has a new data folder, ${directoryId}, in place of ${previousRecord.directoryId}, and too few ` +
-    `controllers still have their data: ${emptied.join(', ')} of ${controllerIds.join(', ')} have lost it. Mount their disks ` +
+    `controllers still have their data: ${idsWithoutData.join(', ')} of ${controllerIds.join(', ')} have lost it. Mount their disks ` +
     'and start them again'
   throw new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }

@@ -19,7 +19,7 @@ export interface LeaderAnnouncementsOptions {
 /** Each broker has one instance. */
 export class LeaderAnnouncements {
   readonly #options: LeaderAnnouncementsOptions
-  #pending: LeaderRow[] = []
+  #pendingRows: LeaderRow[] = []
 
   constructor(options: LeaderAnnouncementsOptions) {
     this.#options = options
@@ -28,11 +28,11 @@ export class LeaderAnnouncements {
   /** Announces that this broker now leads a partition. */
   leadershipGained(entry: LeaderEntry): void {
     const { table, onChange, peers } = this.#options
-    if (table.note(entry)) onChange()
-    if (this.#pending.push(rowOf(entry)) > 1) return
+    if (table.update(entry)) onChange()
+    if (this.#pendingRows.push(rowOf(entry)) > 1) return
     queueMicrotask(() => {
-      const rows = this.#pending
-      this.#pending = []
+      const rows = this.#pendingRows
+      this.#pendingRows = []
       peers.broadcast(LEADERS.kind, LEADERS.body.encode(rows))
     })
   }
@@ -56,7 +56,7 @@ export class LeaderAnnouncements {
       return 'not a list of leaders'
     }
     const changes = rows.filter(([topicId, partition, leaderEpoch]) => {
-      return table.note({ topicId, partition, leaderId, leaderEpoch })
+      return table.update({ topicId, partition, leaderId, leaderEpoch })
     })
     if (changes.length > 0) onChange()
     return null

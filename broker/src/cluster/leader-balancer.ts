@@ -2,8 +2,8 @@
  * Transfers leadership of the partitions that this broker leads: to the preferred leader, or to any other replica if
  * this broker is drained or its disk is full.
  *
- * The target must be a live, caught-up voter, so a transfer takes only a message or two. Only a few run at a time,
- * because clients have to look up each new leader.
+ * The target must be a live, caught-up voter, so a transfer takes only a message or two. The number of transfers per
+ * check is limited, because clients have to look up each new leader.
  */
 import type { TransferResult } from 'raft-ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
@@ -35,31 +35,35 @@ type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image'>
 
 export class LeaderBalancer {
   readonly #context: Context
-  readonly #takesRecords: (brokerId: number) => boolean
-  readonly #led: () => Iterable<BalancedPartition>
-  readonly #cancel: () => void
+  readonly #acceptsRecords: (brokerId: number) => boolean
+  readonly #ledPartitions: () => Iterable<BalancedPartition>
+  readonly #cancelTimer: () => void
   #sinceBalanceMs = 0
 
   /**
-   * @param takesRecords whether a broker has enough disk space to accept writes.
-   * @param led partitions that this broker leads and serves.
+   * @param acceptsRecords whether a broker has enough disk space to accept writes.
+   * @param ledPartitions returns the partitions that this broker leads and serves.
    */
-  constructor(context: Context, takesRecords: (brokerId: number) => boolean, led: () => Iterable<BalancedPartition>) {
+  constructor(
+    context: Context,
+    acceptsRecords: (brokerId: number) => boolean,
+    ledPartitions: () => Iterable<BalancedPartition>,
+  ) {
     this.#context = context
-    this.#takesRecords = takesRecords
-    this.#led = led
-    this.#cancel = context.clock.every(DRAIN_INTERVAL_MS, () => this.#tick())
+    this.#acceptsRecords = acceptsRecords
+    this.#ledPartitions = ledPartitions
+    this.#cancelTimer = context.clock.every(DRAIN_INTERVAL_MS, () => this.#tick())
   }
 
   close(): void {
-    this.#cancel()
+    this.#cancelTimer()
   }
 
   #tick(): void {
     this.#sinceBalanceMs += DRAIN_INTERVAL_MS
     const { image, brokerId } = this.#context
-    const isDue = this.#sinceBalanceMs % FULL_DISK_INTERVAL_MS === 0
-    if (isLeaving(image(), brokerId) || (isDue && !this.#takesRecords(brokerId))) {
+    const isDiskCheckDue = this.#sinceBalanceMs % FULL_DISK_INTERVAL_MS === 0
+    if (isLeaving(image(), brokerId) || (isDiskCheckDue && !this.#acceptsRecords(brokerId))) {
       this.#transfer((candidates) => candidates[0] ?? null)
     } else if (this.#sinceBalanceMs >= BALANCE_INTERVAL_MS) {
       this.#sinceBalanceMs = 0
@@ -67,19 +71,22 @@ export class LeaderBalancer {
     }
   }
 
-  /** @param choose picks one of the eligible nodes, which are in order of preference; null for none. */
+  /**
+   * Starts leadership transfers for the partitions that this broker should not lead.
+   * @param choose picks one of the eligible nodes, which are in order of preference; null for none.
+   */
   #transfer(choose: (candidates: readonly number[], preferred: number) => number | null): void {
     const { image, brokerId } = this.#context
-    const now = image()
-    const mayLead = (id: number): boolean => !isLeaving(now, id) && this.#takesRecords(id)
-    if (![...now.brokers.keys()].some((id) => id !== brokerId && mayLead(id))) return
-    let begun = 0
-    for (const partition of this.#led()) {
-      const wanted = partitionImageOf(now, partition)
-      const preferred = wanted?.replicas[0]?.brokerId
-      if (wanted === null || preferred === undefined) continue
+    const currentImage = image()
+    const mayLead = (id: number): boolean => !isLeaving(currentImage, id) && this.#acceptsRecords(id)
+    if (![...currentImage.brokers.keys()].some((id) => id !== brokerId && mayLead(id))) return
+    let startedCount = 0
+    for (const partition of this.#ledPartitions()) {
+      const partitionImage = partitionImageOf(currentImage, partition)
+      const preferred = partitionImage?.replicas[0]?.brokerId
+      if (partitionImage === null || preferred === undefined) continue
       if (preferred === brokerId && mayLead(brokerId)) continue
-      const order = (wanted.target ?? wanted.replicas).map((replica) => replica.brokerId)
+      const order = (partitionImage.target ?? partitionImage.replicas).map((replica) => replica.brokerId)
       const candidates = partition
         .replicaStates()
         .filter(isEligibleLeader)
@@ -88,7 +95,7 @@ export class LeaderBalancer {
         .sort((a, b) => order.indexOf(brokerOfNode(a)) - order.indexOf(brokerOfNode(b)))
       const target = choose(candidates, preferred)
       if (target === null || partition.transferLeadership(target).kind !== 'started') continue
-      if (++begun >= TRANSFERS_MAX) return
+      if (++startedCount >= TRANSFERS_MAX) return
     }
   }
 }

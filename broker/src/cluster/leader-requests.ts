@@ -35,7 +35,7 @@ export class LeaderRequests {
   }
 
   /**
-   * Sends a request to a partition's leader, which may be this broker. Errors: LEADER_NOT_AVAILABLE; those of
+   * Sends a request to a partition's leader, which may be this broker. Errors: LEADER_NOT_AVAILABLE, and any error of
    * PeerRequests.send.
    */
   async sendToLeader<Request, Response>(
@@ -81,7 +81,7 @@ export class LeaderRequests {
     return await replica.deleteRecords(request.beforeOffset, request.validateOnly)
   }
 
-  /** @returns the broker that takes over. */
+  /** Starts a leadership transfer at the leader. Returns the id of the broker that takes over. */
   #beginTransfer(partition: TopicIdPartition, toBrokerId: number | null): number {
     const { image, brokerId } = this.#context
     const replica = this.#replicaOf(partition)
@@ -90,11 +90,12 @@ export class LeaderRequests {
     }
     if (toBrokerId === brokerId) return brokerId
     const others = replica.replicaStates().filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId)
-    const on = (id: number | undefined, states: readonly ReplicaState[]): ReplicaState | undefined =>
+    const findOnBroker = (id: number | undefined, states: readonly ReplicaState[]): ReplicaState | undefined =>
       states.find(({ nodeId }) => brokerOfNode(nodeId) === id)
     const eligible = others.filter(isEligibleLeader)
     const preferred = image().topicsById.get(partition.topicId)?.partitions[partition.partition]?.replicas[0]?.brokerId
-    const chosen = toBrokerId === null ? (on(preferred, eligible) ?? eligible[0]) : on(toBrokerId, eligible)
+    const chosen =
+      toBrokerId === null ? (findOnBroker(preferred, eligible) ?? eligible[0]) : findOnBroker(toBrokerId, eligible)
     if (chosen === undefined) {
       throw toBrokerId === null
         ? this.#error(
@@ -105,7 +106,7 @@ export class LeaderRequests {
         : this.#error(
             'INELIGIBLE_REPLICA',
             partition,
-            `broker ${toBrokerId} cannot lead: ${ineligibilityReason(on(toBrokerId, others))}`,
+            `broker ${toBrokerId} cannot lead: ${ineligibilityReason(findOnBroker(toBrokerId, others))}`,
           )
     }
     if (replica.transferLeadership(chosen.nodeId).kind !== 'started') {
@@ -126,7 +127,10 @@ export class LeaderRequests {
   }
 }
 
-/** Resolves with null if the queried broker is unreachable or its release does not support the request. */
+/**
+ * Turns a StratalogError into null, for example if the queried broker is unreachable or its release does not support
+ * the request.
+ */
 export async function nullOnError<Response>(response: Promise<Response>): Promise<Response | null> {
   try {
     return await response

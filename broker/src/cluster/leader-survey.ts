@@ -9,7 +9,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { PartitionStatus } from './cluster-types.ts'
 
 /** Maximum age of the results after a {@link LeaderSurvey.refresh}. */
-const VALID_MS = 1000
+const RESULT_AGE_MAX_MS = 1000
 
 export class LeaderSurvey {
   readonly #clock: Clock
@@ -26,7 +26,7 @@ export class LeaderSurvey {
   }
 
   async refresh(): Promise<void> {
-    if (this.#clock.monotonicMs() - this.#updatedAtMs < VALID_MS) return
+    if (this.#clock.monotonicMs() - this.#updatedAtMs < RESULT_AGE_MAX_MS) return
     this.#inFlight ??= this.#queryLeaders().finally(() => {
       this.#inFlight = null
     })

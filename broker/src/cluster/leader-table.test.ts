@@ -6,21 +6,21 @@ const LEADER = { topicId: 'new', partition: 0, leaderId: 2, leaderEpoch: 1 }
 
 test('the leader of a topic that the metadata here do not have yet is remembered until they do', () => {
   const table = new LeaderTable()
-  table.note(LEADER)
+  table.update(LEADER)
   // Another topic has come in the meantime.
-  table.retain((topicId) => topicId === 'other', 0)
+  table.dropDeletedTopics((topicId) => topicId === 'other', 0)
   assert.deepEqual(table.get('new', 0), { leaderId: 2, leaderEpoch: 1 })
-  table.retain(() => true, 1_000)
-  table.retain(() => true, 1e6)
+  table.dropDeletedTopics(() => true, 1_000)
+  table.dropDeletedTopics(() => true, 1e6)
   assert.equal(table.get('new', 0).leaderId, 2)
-  table.retain(() => false, 1e6)
+  table.dropDeletedTopics(() => false, 1e6)
   assert.equal(table.get('new', 0).leaderId, null)
 })
 
 test('the leaders of topics that never come are forgotten', () => {
   const table = new LeaderTable()
-  table.note(LEADER)
-  table.retain(() => false, 1_000)
-  table.retain(() => false, 61_000)
+  table.update(LEADER)
+  table.dropDeletedTopics(() => false, 1_000)
+  table.dropDeletedTopics(() => false, 61_000)
   assert.equal(table.get('new', 0).leaderId, null)
 })

@@ -33,8 +33,8 @@ export class LeaderTable {
     return this.#topics.get(topicId)?.partitions.get(partition) ?? UNKNOWN
   }
 
-  /** @returns whether the table changed. */
-  note({ topicId, partition, leaderId, leaderEpoch }: LeaderEntry): boolean {
+  /** Records an announced leader, unless the table has one with the same or a later epoch. Returns whether it did. */
+  update({ topicId, partition, leaderId, leaderEpoch }: LeaderEntry): boolean {
     const known = this.get(topicId, partition)
     if (leaderEpoch < known.leaderEpoch) return false
     if (leaderEpoch === known.leaderEpoch && known.leaderId !== null) return false
@@ -50,7 +50,7 @@ export class LeaderTable {
    * @param exists whether the topic is in this broker's metadata.
    * @param nowMs monotonic time.
    */
-  retain(exists: (topicId: string) => boolean, nowMs: number): void {
+  dropDeletedTopics(exists: (topicId: string) => boolean, nowMs: number): void {
     for (const [topicId, topic] of this.#topics) {
       if (exists(topicId)) {
         topic.isKnown = true

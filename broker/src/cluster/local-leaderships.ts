@@ -3,7 +3,7 @@
  * membership.
  */
 import type { Partition } from '../partition/partition.ts'
-import type { LedPartition } from '../partition/partition-types.ts'
+import type { PartitionIdentity } from '../partition/partition-types.ts'
 import type { BrokerContext } from './broker-context.ts'
 import type { LeaderEntry } from './leader-table.ts'
 
@@ -31,7 +31,7 @@ export class LocalLeaderships {
   }
 
   /** Reports a partition whose leadership has changed, if it is in the registry and serving. */
-  report(partition: LedPartition): void {
+  report(partition: PartitionIdentity): void {
     const served = this.#context.registry.get(partition.topic, partition.partition)
     if (served === partition && served.isServing) this.#onLeading(served, this.#entryOf(served))
   }

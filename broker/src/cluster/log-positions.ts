@@ -22,7 +22,7 @@ const DECODED_BYTES_MAX = 1024 * 1024
 /** Each broker has one instance. */
 export class LogPositions {
   /** Limits concurrent reads across all requests, because each read holds a batch in memory. */
-  readonly #reads = new Semaphore(CONCURRENT_READS_MAX)
+  readonly #readSemaphore = new Semaphore(CONCURRENT_READS_MAX)
   readonly #context: Pick<BrokerContext, 'image' | 'registry' | 'requests'>
   readonly #leaders: Pick<PartitionLeaders, 'leaderOf'>
 
@@ -36,7 +36,7 @@ export class LogPositions {
   }
 
   /** Returns the results in query order; null where no leader responds. */
-  async ask(queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {
+  async query(queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {
     const indexesByLeader = new Map<number, number[]>()
     for (const [index, { topicId, partition }] of queries.entries()) {
       const { leaderId } = this.#leaders.leaderOf(topicId, partition)
@@ -62,8 +62,8 @@ export class LogPositions {
   async #lookUpLocally(queries: readonly PositionQuery[]): Promise<(LogPosition | null)[]> {
     const positions: (LogPosition | null)[] = []
     for (let first = 0; first < queries.length; first += CONCURRENT_READS_MAX) {
-      const group = queries.slice(first, first + CONCURRENT_READS_MAX)
-      positions.push(...(await Promise.all(group.map((query) => this.#findOne(query)))))
+      const chunk = queries.slice(first, first + CONCURRENT_READS_MAX)
+      positions.push(...(await Promise.all(chunk.map((query) => this.#findOne(query)))))
     }
     return positions
   }
@@ -71,21 +71,23 @@ export class LogPositions {
   async #findOne({ topicId, partition, offset, timestampMs }: PositionQuery): Promise<LogPosition | null> {
     const { image, registry } = this.#context
     const topic = image().topicsById.get(topicId)
-    const found = topic === undefined ? null : registry.get(topic.name, partition)
-    if (found === null || found instanceof StratalogError || !found.isServing) return null
+    const replica = topic === undefined ? null : registry.get(topic.name, partition)
+    if (replica === null || replica instanceof StratalogError || !replica.isServing) return null
     try {
-      const { logStartOffset, visibleEnd, highWatermark } = found.bounds()
-      // A reader below the log start has lost the deleted records and continues at the first remaining one.
+      const { logStartOffset, visibleEnd, highWatermark } = replica.bounds()
+      // A reader whose offset is below the log start skips the deleted records and continues at the log start.
       const next = offset === null ? null : Math.max(offset, logStartOffset)
-      const hasMissedNothing = offset !== null && found.resumeOffset(offset) >= logStartOffset
+      const hasMissedNothing = offset !== null && replica.resumeOffset(offset) >= logStartOffset
       return {
         logStartOffset: hasMissedNothing ? Math.min(offset, logStartOffset) : logStartOffset,
         visibleEnd,
         highWatermark,
         recordTimestampMs:
-          next !== null && next < visibleEnd ? await this.#reads.run(() => recordTimestamp(found, next)) : null,
+          next !== null && next < visibleEnd
+            ? await this.#readSemaphore.run(() => recordTimestamp(replica, next))
+            : null,
         offsetForTimestamp:
-          timestampMs === null ? null : ((await found.offsetForTimestamp(timestampMs))?.offset ?? null),
+          timestampMs === null ? null : ((await replica.offsetForTimestamp(timestampMs))?.offset ?? null),
       }
     } catch (error) {
       if (isStratalogError(error)) return null

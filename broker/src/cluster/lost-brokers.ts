@@ -5,28 +5,28 @@
 import type { LostBroker } from './cluster-types.ts'
 
 export class LostBrokers {
-  readonly #reached = new Set<number>()
-  readonly #sinceMs = new Map<number, number>()
+  readonly #everReachedIds = new Set<number>()
+  readonly #lostSinceMs = new Map<number, number>()
 
   /** Call whenever a connection or the metadata has changed. */
   update(brokerIds: Iterable<number>, isUp: (brokerId: number) => boolean, nowMs: number): void {
     const known = new Set(brokerIds)
     for (const brokerId of known) {
       if (isUp(brokerId)) {
-        this.#reached.add(brokerId)
-        this.#sinceMs.delete(brokerId)
-      } else if (this.#reached.has(brokerId) && !this.#sinceMs.has(brokerId)) {
-        this.#sinceMs.set(brokerId, nowMs)
+        this.#everReachedIds.add(brokerId)
+        this.#lostSinceMs.delete(brokerId)
+      } else if (this.#everReachedIds.has(brokerId) && !this.#lostSinceMs.has(brokerId)) {
+        this.#lostSinceMs.set(brokerId, nowMs)
       }
     }
-    for (const brokerId of this.#reached) {
+    for (const brokerId of this.#everReachedIds) {
       if (known.has(brokerId)) continue
-      this.#reached.delete(brokerId)
-      this.#sinceMs.delete(brokerId)
+      this.#everReachedIds.delete(brokerId)
+      this.#lostSinceMs.delete(brokerId)
     }
   }
 
   all(): LostBroker[] {
-    return Array.from(this.#sinceMs, ([brokerId, sinceMs]) => ({ brokerId, sinceMs }))
+    return Array.from(this.#lostSinceMs, ([brokerId, sinceMs]) => ({ brokerId, sinceMs }))
   }
 }

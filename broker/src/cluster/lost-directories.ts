@@ -20,10 +20,11 @@ export interface RebuildNoticeOptions {
   readonly logger: EventLog
 }
 
+/** Reports, in the log and as a health problem, that this broker is rebuilding a lost data directory. */
 export class RebuildNotice {
   readonly #options: RebuildNoticeOptions
   /** Number of replicas to rebuild at startup; null once all are rebuilt, or if the directory was never lost. */
-  #startedCount: number | null = null
+  #initialRebuildCount: number | null = null
 
   constructor(options: RebuildNoticeOptions) {
     this.#options = options
@@ -32,34 +33,37 @@ export class RebuildNotice {
   /** Call once the partitions are open, if the active controller found that this broker's data directory was lost. */
   begin(): void {
     const { logger, dataDirectory: dataDir } = this.#options
-    this.#startedCount = this.#replicasBeingRebuilt().length
+    this.#initialRebuildCount = this.#replicasBeingRebuilt().length
     logger.warn(
-      { dataDir, replicas: this.#startedCount },
+      { dataDir, replicas: this.#initialRebuildCount },
       'the previous data directory of this broker is gone: its replicas are rebuilt from the other brokers. Is the right disk mounted?',
     )
   }
 
-  /** Call every few seconds. */
+  /** Ends the notice once all replicas are rebuilt. Call every few seconds. */
   update(): void {
-    if (this.#startedCount === null || this.#replicasBeingRebuilt().length > 0) return
-    this.#options.logger.info({ replicas: this.#startedCount }, 'the replicas of the lost data directory are rebuilt')
-    this.#startedCount = null
+    if (this.#initialRebuildCount === null || this.#replicasBeingRebuilt().length > 0) return
+    this.#options.logger.info(
+      { replicas: this.#initialRebuildCount },
+      'the replicas of the lost data directory are rebuilt',
+    )
+    this.#initialRebuildCount = null
   }
 
   /** Whether the lost data directory is not completely rebuilt yet. */
   get isActive(): boolean {
-    return this.#startedCount !== null
+    return this.#initialRebuildCount !== null
   }
 
   /** Returns the health problem as a sentence; null if nothing is being rebuilt. */
   problem(): string | null {
-    if (this.#startedCount === null) return null
-    const left = this.#replicasBeingRebuilt().length
-    if (left === 0) return null
+    if (this.#initialRebuildCount === null) return null
+    const remainingCount = this.#replicasBeingRebuilt().length
+    if (remainingCount === 0) return null
     const where = this.#options.dataDirectory === null ? '' : ` ${this.#options.dataDirectory}`
     return (
       `its data directory${where} was empty or an old copy when it started (is the right disk mounted?): ` +
-      `${left} replica${left === 1 ? ' is' : 's are'} still being rebuilt from the other brokers`
+      `${remainingCount} replica${remainingCount === 1 ? ' is' : 's are'} still being rebuilt from the other brokers`
     )
   }
 

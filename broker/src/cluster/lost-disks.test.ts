@@ -86,7 +86,7 @@ test('a broker without its disk keeps out while the replicas of another one are 
   await schedule.until(() => generationsOn(schedule, 4).includes(1), 'the first one is taken in')
   const mount = unmount(second)
   schedule.world.after(0, () => second.start())
-  await schedule.pass(20_000)
+  await schedule.runFor(20_000)
   assert.deepEqual(generationsOn(schedule, 5), [0], 'too few are left of some partition')
   mount()
   await schedule.startAll()

@@ -33,6 +33,7 @@ const REASON = 'METADATA_STALE'
 const HINT = 'Use another broker. If all of them refuse, see StratalogMetadataStale in docs/runbook.md.'
 const TICK_MS = 500
 const POLL_INTERVAL_MS_MAX = 10_000
+/** The controllers are polled at least this many times within the age limit. */
 const POLLS_PER_LIMIT = 5
 /** Age of the metadata at which the health report starts to show a warning. */
 const WARNING_AGE_MS = 60_000
@@ -56,7 +57,7 @@ export class MetadataFreshness {
   }
 
   /**
-   * To be called when the broker has applied its registration.
+   * Starts polling the controllers. Call it once the broker has applied its registration.
    * @returns a function that stops the polling.
    */
   start(): () => void {
@@ -77,7 +78,10 @@ export class MetadataFreshness {
     return isOnlyController ? 0 : clock.monotonicMs() - this.#confirmedAtMs
   }
 
-  /** Computed from the clock on each call, so it is correct immediately after a pause of the process. */
+  /**
+   * Whether the metadata is older than the limit. It is computed from the clock on each call, so it is correct
+   * immediately after a pause of the process.
+   */
   get isStale(): boolean {
     return this.#remainingMs() < 0
   }
@@ -94,7 +98,7 @@ export class MetadataFreshness {
    * The error for a stream or request in progress; null unless the metadata is stale. The code is NETWORK_EXCEPTION,
    * because producers take BROKER_NOT_AVAILABLE to mean that nothing was written.
    */
-  interruption(): StratalogError | null {
+  interruptionError(): StratalogError | null {
     return this.isStale ? this.#error('NETWORK_EXCEPTION') : null
   }
 
@@ -111,7 +115,7 @@ export class MetadataFreshness {
     const ageMs = this.ageMs ?? 0
     if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#cause()}`]
     if (ageMs < WARNING_AGE_MS) return []
-    const consequence = this.#limitMs === 0 ? '' : `; clients will be refused in ${seconds(this.#remainingMs())}`
+    const consequence = this.#limitMs === 0 ? '' : `; clients will be refused in ${formatSeconds(this.#remainingMs())}`
     return [`metadata may be outdated: ${this.#cause()}${consequence}`]
   }
 
@@ -128,24 +132,24 @@ export class MetadataFreshness {
     const { ageMs } = this
     if (ageMs === null) return Number.POSITIVE_INFINITY
     const nowMs = this.#options.clock.monotonicMs()
-    const remainingUnder = (limitMs: number): number =>
+    const remainingMsForLimit = (limitMs: number): number =>
       limitMs === 0 ? Number.POSITIVE_INFINITY : Math.max(limitMs - ageMs, this.#graceEndMs - nowMs)
     const limitMs = this.#limitMs
     if (limitMs !== this.#knownLimitMs) {
-      this.#graceEndMs = nowMs + Math.min(limitMs, remainingUnder(this.#knownLimitMs))
+      this.#graceEndMs = nowMs + Math.min(limitMs, remainingMsForLimit(this.#knownLimitMs))
       this.#knownLimitMs = limitMs
     }
-    return remainingUnder(limitMs)
+    return remainingMsForLimit(limitMs)
   }
 
   #cause(): string {
-    return `a majority of the controllers last confirmed it ${seconds(this.ageMs ?? 0)} ago`
+    return `a majority of the controllers last confirmed it ${formatSeconds(this.ageMs ?? 0)} ago`
   }
 
   #error(code: 'BROKER_NOT_AVAILABLE' | 'NETWORK_EXCEPTION'): StratalogError {
     const text =
       `broker ${this.#options.brokerId} refuses clients because its metadata is stale: ${this.#cause()} ` +
-      `(the limit is ${seconds(this.#limitMs)})`
+      `(the limit is ${formatSeconds(this.#limitMs)})`
     return new StratalogError(code, text, { hint: HINT, metadata: { reason: REASON } })
   }
 
@@ -185,6 +189,6 @@ export class MetadataFreshness {
   }
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${Math.round(ms / 1000)} s`
 }

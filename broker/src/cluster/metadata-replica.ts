@@ -39,8 +39,8 @@ export class MetadataReplica {
   }
 
   /**
+   * Opens or creates the replica. Errors: any error of Partition.open.
    * @param voters the Raft group's initial voters; null for an existing replica or one that the leader will fill.
-   * Errors: those of Partition.open.
    */
   static async open(
     options: MetadataReplicaOptions,
@@ -67,7 +67,8 @@ export class MetadataReplica {
   }
 
   /**
-   * Reopens the replica after a failure, without its unflushed data. Can be retried. Errors: those of Partition.open.
+   * Reopens the replica after a failure, without its unflushed data. Can be retried.
+   * Errors: any error of Partition.open.
    */
   async reopen(): Promise<Partition> {
     const failed = this.#partition.failedReplica()

@@ -23,12 +23,13 @@ export class OwnRemoval {
     this.#onRemoved = onRemoved
   }
 
-  /** To be called after each change of the metadata. */
+  /** Reports the removal if the metadata contains it. Call after each metadata change. */
   check(image: Pick<MetadataImage, 'removedBrokers'>): void {
     if (isRemovedDirectory(image, this.#identity().directoryId)) this.#report('its own metadata')
   }
 
-  refusedBy(peerId: number): void {
+  /** Reports the removal, because a peer has rejected this broker's connection as decommissioned. */
+  onRejectedByPeer(peerId: number): void {
     this.#report(`broker ${peerId}`)
   }
 

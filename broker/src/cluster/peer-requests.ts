@@ -52,12 +52,12 @@ export interface PositionQuery extends TopicIdPartition {
 
 /** The leader's response to a {@link PositionQuery}. */
 export interface LogPosition {
-  /** First readable offset, or the query's offset if only control batches lie in between. */
+  /** First readable offset. If the query's offset is lower but only control batches were deleted since, that offset. */
   readonly logStartOffset: number
   readonly visibleEnd: number
   /**
-   * Consumers may commit offsets up to this one, because only control batches follow the visible end. Null if the
-   * leader runs release 0.1.0.
+   * The end of the committed log; null if the leader runs release 0.1.0. Consumers may commit offsets up to it, because
+   * only control batches follow the visible end.
    */
   readonly highWatermark: number | null
   /** Timestamp of the first record at or after the query's offset; null if there is none or it was not requested. */

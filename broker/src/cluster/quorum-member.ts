@@ -32,7 +32,7 @@ import { isLeaving } from './leader-balancer.ts'
 import { MetadataReplica } from './metadata-replica.ts'
 import type { Registration } from './peer-requests.ts'
 
-const NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
+const METADATA_PARTITION_NAME = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
 
 export interface QuorumMemberOptions
   extends JoinClusterOptions,
@@ -86,7 +86,7 @@ export class QuorumMember {
     return this.#join.registrationRoutes
   }
 
-  /** This getter and the next two throw LEADER_NOT_AVAILABLE while the broker starts. */
+  /** The controller client. This getter and the next two throw LEADER_NOT_AVAILABLE while the broker starts. */
   get controller(): ControllerClient {
     return requireStarted(this.#controller)
   }
@@ -107,7 +107,7 @@ export class QuorumMember {
 
   /**
    * Opens the replica of the metadata log and registers this broker. {@link planJoin} decides which comes first.
-   * Errors: as BrokerCore.start.
+   * Errors: see BrokerCore.start.
    */
   async join(): Promise<Registration> {
     const { network, onRegistered, addresses, environment } = this.#options
@@ -115,8 +115,8 @@ export class QuorumMember {
     let registration = plan.kind === 'join' ? await this.#register() : null
     network.setPeers(addresses())
     const generation = plan.kind === 'resume' ? plan.generation : (registration?.metadataGeneration ?? 0)
-    await this.#open(await this.#openReplica(generation, plan.kind === 'found' ? plan.voters : null))
-    // A sole initial controller can found the cluster without waiting for the next round of its duties.
+    await this.#startComponents(await this.#openReplica(generation, plan.kind === 'found' ? plan.voters : null))
+    // A sole initial controller can bootstrap the cluster without waiting for the next round of its duties.
     if (this.metadataLog.isLeader && this.image.clusterId === null) await this.#duties?.foundCluster()
     registration ??= await this.#register(() => this.metadataLog.isLeader)
     // A reopened replica learns the commit position only from its peers, so it needs their addresses.
@@ -134,12 +134,12 @@ export class QuorumMember {
 
   /**
    * Gets the next generation for a lost replica of any partition. A new replica of the metadata log is opened
-   * immediately. Other replicas are opened once their new generation appears in the metadata. Errors: as
+   * immediately. Other replicas are opened once their new generation appears in the metadata. Errors: see
    * ControllerClient.renewReplica.
    */
   async renew({ topicId, partition, brokerId, generation }: LostReplica): Promise<void> {
     const isOwnMetadata = topicId === METADATA_TOPIC_ID && brokerId === this.#context.brokerId
-    if (isOwnMetadata && this.#join.hasOthers) {
+    if (isOwnMetadata && this.#join.knowsOtherBrokers) {
       // A regular command would never complete: it waits until this broker has applied it, which requires the lost
       // replica.
       await this.#replaceReplica(await this.#join.renewMetadataReplica(generation))
@@ -170,8 +170,8 @@ export class QuorumMember {
   }
 
   /**
-   * Adopts a founding id. A new one is sent to the connected brokers immediately, so that those with a different
-   * founding id close their connections.
+   * Stores the cluster's founding id. If this broker had none, it sends the id to the connected brokers immediately,
+   * so that brokers with a different founding id close their connections.
    */
   #adoptFounding(foundingId: string): Promise<void> {
     const { founding, identity, network } = this.#options
@@ -188,10 +188,10 @@ export class QuorumMember {
     if (!this.#reopenSchedule.isDue(METADATA_TOPIC, clock.monotonicMs())) return
     try {
       this.#metadataLog.useLog(new PartitionReplicatedLog(await replica.reopen()))
-      logger.info(NAME, 'a replica that had failed is open again')
+      logger.info(METADATA_PARTITION_NAME, 'a replica that had failed is open again')
     } catch (error) {
       if (error instanceof InvariantError) throw error
-      logger.error({ ...NAME, err: error }, 'the partition could not be opened')
+      logger.error({ ...METADATA_PARTITION_NAME, err: error }, 'the partition could not be opened')
     }
   }
 
@@ -202,12 +202,13 @@ export class QuorumMember {
     try {
       return await MetadataReplica.open(options, generation, voters)
     } catch (error) {
-      if (publicError(error, NAME).code !== 'PARTITION_DAMAGED' || !this.#join.hasOthers) throw error
+      if (publicError(error, METADATA_PARTITION_NAME).code !== 'PARTITION_DAMAGED' || !this.#join.knowsOtherBrokers)
+        throw error
       return await MetadataReplica.open(options, await this.#join.renewMetadataReplica(generation), null)
     }
   }
 
-  async #open(replica: MetadataReplica): Promise<void> {
+  async #startComponents(replica: MetadataReplica): Promise<void> {
     const { store, onFatal, extraWrites, isUpAs, identity, network, cluster, balance: limits } = this.#options
     const { brokerId, clock, requests } = this.#context
     this.#replica = replica
@@ -266,7 +267,7 @@ export class QuorumMember {
     const { stalledBy: cause } = this.#options.environment.groupStates.writeStall
     if (cause === null) return null
     const text = `broker ${this.#context.brokerId} cannot store a change of metadata now: ${cause.message}`
-    return new StratalogError(openingError(cause, NAME).code, text, { cause })
+    return new StratalogError(openingError(cause, METADATA_PARTITION_NAME).code, text, { cause })
   }
 
   /**

@@ -15,7 +15,7 @@ import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { REGISTER, RENEW_METADATA_REPLICA, type Registration } from './peer-requests.ts'
 
-const RETRY_MS = 250
+const RETRY_INTERVAL_MS = 250
 /**
  * How long DUPLICATE_BROKER_REGISTRATION is retried. This exceeds the time that brokers need to detect an exited
  * process.
@@ -24,13 +24,16 @@ const DUPLICATE_WAIT_MS = 10_000
 /** Rounds between two warnings: about five seconds. */
 const ROUNDS_PER_WARNING = 20
 
-/** Errors that may be specific to one address, or transient. */
-const UNCERTAIN_ERRORS: ReadonlySet<string> = new Set(['DUPLICATE_BROKER_REGISTRATION', 'INCONSISTENT_CLUSTER_ID'])
+/** Non-retriable errors that are retried anyway, because they may be transient or specific to one address. */
+const POSSIBLY_TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
+  'DUPLICATE_BROKER_REGISTRATION',
+  'INCONSISTENT_CLUSTER_ID',
+])
 
 export class RegistrationClient {
   readonly #context: Pick<BrokerContext, 'clock' | 'logger' | 'requests'>
   readonly #addresses: () => readonly PeerAddress[]
-  #closedBy: StratalogError | null = null
+  #closeReason: StratalogError | null = null
 
   /** @param addresses the brokers to try, in turn. */
   constructor(context: Pick<BrokerContext, 'clock' | 'logger' | 'requests'>, addresses: () => readonly PeerAddress[]) {
@@ -61,7 +64,7 @@ export class RegistrationClient {
 
   /** Requests in progress reject with `reason`. */
   close(reason: StratalogError = new StratalogError('SHUTTING_DOWN')): void {
-    this.#closedBy ??= reason
+    this.#closeReason ??= reason
   }
 
   async #sendWithRetries<Request, Response>(
@@ -79,15 +82,15 @@ export class RegistrationClient {
           ? this.#addresses().map((address) => () => requests.sendToAddress(address, type, request))
           : [sendLocally]
       for (const attempt of attempts) {
-        if (this.#closedBy !== null) throw this.#closedBy
+        if (this.#closeReason !== null) throw this.#closeReason
         try {
           return await attempt()
         } catch (error) {
-          if (!isStratalogError(error) || (!error.retriable && !UNCERTAIN_ERRORS.has(error.code))) throw error
+          if (!isStratalogError(error) || (!error.retriable && !POSSIBLY_TRANSIENT_ERRORS.has(error.code))) throw error
           errors.push(error)
         }
       }
-      if (this.#closedBy !== null) throw this.#closedBy
+      if (this.#closeReason !== null) throw this.#closeReason
       const duplicate = errors.find(({ code }) => code === 'DUPLICATE_BROKER_REGISTRATION')
       duplicateSinceMs = duplicate === undefined ? null : (duplicateSinceMs ?? clock.monotonicMs())
       if (duplicate !== undefined && clock.monotonicMs() - duplicateSinceMs! >= DUPLICATE_WAIT_MS) throw duplicate
@@ -95,13 +98,13 @@ export class RegistrationClient {
       if (first !== undefined && errors.every(({ code }) => code === 'INCONSISTENT_CLUSTER_ID')) throw first
       if (round % ROUNDS_PER_WARNING === 1) this.#warn(errors)
       await new Promise<void>((resolve) => {
-        clock.schedule(RETRY_MS, resolve)
+        clock.schedule(RETRY_INTERVAL_MS, resolve)
       })
     }
   }
 
   #warn(errors: readonly StratalogError[]): void {
-    const isRefused = errors.some(({ code }) => UNCERTAIN_ERRORS.has(code) || code === 'NOT_ENOUGH_REPLICAS')
+    const isRefused = errors.some(({ code }) => POSSIBLY_TRANSIENT_ERRORS.has(code) || code === 'NOT_ENOUGH_REPLICAS')
     const text = isRefused
       ? "waiting for the cluster to accept this broker's registration"
       : 'waiting for the controllers: a majority of them must be up'

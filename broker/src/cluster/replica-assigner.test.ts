@@ -35,7 +35,7 @@ test('a slow topic creation blocks neither other topics nor other metadata chang
   assert.ok((await core.controller.allocateProducerId()).producerId >= 0)
   await core.controller.deleteTopic('small')
   await core.controller.addPartitions('big', 200, true)
-  await core.registry.repair()
+  await core.registry.reopenFailed()
   assert.equal(isMade, false)
   release()
   await making

@@ -27,25 +27,29 @@ export interface ReplicaAssignerOptions {
 export class ReplicaAssigner implements MetadataSubscriber {
   readonly #options: ReplicaAssignerOptions
   /** Ids of the topics with replicas that `start` deferred. */
-  #incomplete: ReadonlySet<string> = new Set()
+  #deferredTopicIds: ReadonlySet<string> = new Set()
 
   constructor(options: ReplicaAssignerOptions) {
     this.#options = options
   }
 
-  /** Opens this broker's replicas in the image, except those left to {@link complete}. Errors: those of the store. */
+  /**
+   * Opens this broker's replicas in the image, except those that the registry defers (see {@link openDeferred}).
+   * Errors: any error of the store.
+   */
   async start(image: MetadataImage): Promise<void> {
     const assignments = [...image.topicsById.values()].map((topic) => this.#assignment(topic))
-    this.#incomplete = await this.#options.registry.start(assignments)
+    this.#deferredTopicIds = await this.#options.registry.start(assignments)
   }
 
   /**
    * Opens the replicas that `start` deferred.
-   * @param image the current image. Errors: as {@link apply}.
+   * Errors: see {@link apply}.
+   * @param image the current image.
    */
-  async complete(image: MetadataImage): Promise<void> {
-    const topics = [...this.#incomplete].flatMap((topicId) => image.topicsById.get(topicId) ?? [])
-    this.#incomplete = new Set()
+  async openDeferred(image: MetadataImage): Promise<void> {
+    const topics = [...this.#deferredTopicIds].flatMap((topicId) => image.topicsById.get(topicId) ?? [])
+    this.#deferredTopicIds = new Set()
     await Promise.all(topics.map((topic) => this.#converge(topic)))
   }
 
@@ -60,7 +64,7 @@ export class ReplicaAssigner implements MetadataSubscriber {
       .map((record) => deletedTopicRow(deletedTopic(before, record.topicId)))
   }
 
-  /** Calls the registry synchronously, to preserve the order of the log. */
+  /** Applies a metadata change to the replicas. The registry is called synchronously, to preserve the log's order. */
   async apply({ records, before, after }: MetadataChange): Promise<void> {
     const steps: Promise<void>[] = []
     const changed = new Set<string>()
@@ -82,7 +86,8 @@ export class ReplicaAssigner implements MetadataSubscriber {
           changed.add(record.topicId)
           break
         case 'broker-registered':
-          if (record.storageLost) for (const topic of topicsWith(after, record.brokerId)) changed.add(topic.topicId)
+          if (record.storageLost)
+            for (const topic of topicsWithReplicaOn(after, record.brokerId)) changed.add(topic.topicId)
           break
         case 'broker-settings-changed':
           if (changesTopicDefaults(record)) for (const topicId of after.topicsById.keys()) changed.add(topicId)
@@ -98,8 +103,9 @@ export class ReplicaAssigner implements MetadataSubscriber {
     await Promise.all(steps)
   }
 
-  settled(topicName: string): Promise<void> {
-    return this.#options.registry.settled(topicName)
+  /** Resolves when the pending changes of a topic have been applied to this broker's replicas. */
+  whenTopicApplied(topicName: string): Promise<void> {
+    return this.#options.registry.whenIdle(topicName)
   }
 
   async #converge(topic: TopicImage): Promise<void> {
@@ -109,15 +115,15 @@ export class ReplicaAssigner implements MetadataSubscriber {
 
   #assignment(topic: TopicImage): TopicAssignment {
     const { brokerId, topicDefaults } = this.#options
-    const isHere = (replica: ReplicaId): boolean => replica.brokerId === brokerId
+    const isLocal = (replica: ReplicaId): boolean => replica.brokerId === brokerId
     return {
       topic: topic.name,
       topicId: topic.topicId,
       config: resolveTopicConfig(topic.configs, topicDefaults),
-      usesReserve: isInternalTopic(topic.name),
+      usesDiskReserve: isInternalTopic(topic.name),
       partitionCount: topic.partitions.length,
       partitions: topic.partitions
-        .filter(({ replicas, target }) => replicas.some(isHere) || target?.some(isHere))
+        .filter(({ replicas, target }) => replicas.some(isLocal) || target?.some(isLocal))
         .map(({ partition, replicas, target, moved }) => ({ partition, replicas, target, isOnInitialBrokers: !moved })),
     }
   }
@@ -127,10 +133,10 @@ function changesTopicDefaults({ set, unset }: RecordOf<'broker-settings-changed'
   return [...Object.keys(set), ...unset].some((name) => name.startsWith(TOPIC_DEFAULTS_PREFIX))
 }
 
-function topicsWith(image: MetadataImage, brokerId: number): TopicImage[] {
-  const isThere = (replica: ReplicaId): boolean => replica.brokerId === brokerId
+function topicsWithReplicaOn(image: MetadataImage, brokerId: number): TopicImage[] {
+  const isOnBroker = (replica: ReplicaId): boolean => replica.brokerId === brokerId
   return [...image.topicsById.values()].filter(({ partitions }) =>
-    partitions.some(({ replicas, target }) => replicas.some(isThere) || target?.some(isThere)),
+    partitions.some(({ replicas, target }) => replicas.some(isOnBroker) || target?.some(isOnBroker)),
   )
 }
 

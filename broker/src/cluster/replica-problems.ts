@@ -38,7 +38,7 @@ export class ReplicaProblems {
   }
 
   /** Keeps the reason for a loss, if the replica is this broker's. */
-  noteLoss(lost: LostReplica): void {
+  recordLoss(lost: LostReplica): void {
     const { brokerId, image } = this.#context
     if (lost.brokerId !== brokerId) return
     for (const [key, { topicId }] of this.#losses) {
@@ -50,28 +50,28 @@ export class ReplicaProblems {
   /** Returns at most one problem per replica. Corruption comes first, so that a truncated list never hides it. */
   all(): PartitionProblem[] {
     const problems = new Map<string, PartitionProblem>()
-    for (const problem of [...this.#corrupt(), ...this.#context.registry.problems()]) {
+    for (const problem of [...this.#corruptionProblems(), ...this.#context.registry.problems()]) {
       const key = `${problem.topic}/${problem.partition}`
       if (!problems.has(key)) problems.set(key, problem)
     }
     return [...problems.values()]
   }
 
-  *#corrupt(): Generator<PartitionProblem> {
+  *#corruptionProblems(): Generator<PartitionProblem> {
     const { brokerId, image, registry } = this.#context
     const isDirectoryLost = this.#options.isDirectoryLost()
     yield* this.#metadataProblems(isDirectoryLost)
     for (const problem of registry.problems()) if (problem.error.code === 'PARTITION_DAMAGED') yield problem
     for (const replica of registry.all()) {
-      const wanted = partitionImageOf(image(), replica)
-      const own = wanted === null ? undefined : replicaOfPartition(wanted, brokerId)
-      if (wanted === null || own === undefined || own.generation === 0) continue
-      const isLeaving = wanted.target !== null && replicaOn(wanted.target, brokerId) === undefined
-      if (isLeaving || replica.members().voters.includes(nodeOfReplica(own))) continue
-      const loss = this.#lossBefore(replica, own.generation)
+      const partitionImage = partitionImageOf(image(), replica)
+      const localReplicaId = partitionImage === null ? undefined : replicaOfPartition(partitionImage, brokerId)
+      if (partitionImage === null || localReplicaId === undefined || localReplicaId.generation === 0) continue
+      const isLeaving = partitionImage.target !== null && replicaOn(partitionImage.target, brokerId) === undefined
+      if (isLeaving || replica.members().voters.includes(nodeOfReplica(localReplicaId))) continue
+      const loss = this.#lossBefore(replica, localReplicaId.generation)
       // A replica that is being moved here also has a new generation, but has lost no data.
-      const isArriving = replicaOn(wanted.replicas, brokerId) === undefined
-      if (loss !== null || !(isArriving || isDirectoryLost)) yield rebuilding(replica, loss)
+      const isArriving = replicaOn(partitionImage.replicas, brokerId) === undefined
+      if (loss !== null || !(isArriving || isDirectoryLost)) yield rebuildingProblem(replica, loss)
     }
   }
 
@@ -90,7 +90,7 @@ export class ReplicaProblems {
     const { voters, learners } = replica.members()
     const isController = replicaOn(image().controllers, brokerId) !== undefined
     const members = isController ? voters : [...voters, ...learners]
-    if (!members.includes(nodeOfReplica({ brokerId, generation }))) yield rebuilding(replica, loss)
+    if (!members.includes(nodeOfReplica({ brokerId, generation }))) yield rebuildingProblem(replica, loss)
   }
 
   /** Returns the loss that caused `generation` to be created; null if this process did not detect it. */
@@ -100,7 +100,7 @@ export class ReplicaProblems {
   }
 }
 
-function rebuilding({ topic, partition }: Partition, loss: LostReplica | null): PartitionProblem {
+function rebuildingProblem({ topic, partition }: Partition, loss: LostReplica | null): PartitionProblem {
   const cause = loss?.error.message ?? 'its data was corrupt or missing'
   const text = `the replica is being rebuilt, which needs a majority of the replicas up: ${cause}`
   return { topic, partition, error: new StratalogError('PARTITION_DAMAGED', text, { topic, partition }) }

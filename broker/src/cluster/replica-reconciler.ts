@@ -31,7 +31,7 @@ export class ReplicaReconciler {
   readonly #pending = new Set<ReconciledPartition>()
   /** Moves whose completion is being reported. */
   readonly #completing = new Set<ReconciledPartition>()
-  #cancel: (() => void) | null = null
+  #cancelTimer: (() => void) | null = null
   #closed = false
 
   /** @param completeMove reports to the active controller that a move is complete. */
@@ -40,42 +40,43 @@ export class ReplicaReconciler {
     this.#completeMove = completeMove
   }
 
-  /** Call when the partition's metadata has changed or this broker has become its leader. */
-  consider(partition: ReconciledPartition): void {
+  /** Queues a partition for reconciliation. Call when its metadata has changed or this broker has become its leader. */
+  schedule(partition: ReconciledPartition): void {
     if (this.#closed) return
     this.#pending.add(partition)
-    this.#cancel ??= this.#context.clock.every(INTERVAL_MS, () => this.#run())
+    this.#cancelTimer ??= this.#context.clock.every(INTERVAL_MS, () => this.#run())
   }
 
   close(): void {
     this.#closed = true
     this.#pending.clear()
-    this.#cancel?.()
-    this.#cancel = null
+    this.#cancelTimer?.()
+    this.#cancelTimer = null
   }
 
   #run(): void {
     for (const partition of this.#pending) {
-      if (this.#isSettled(partition)) this.#pending.delete(partition)
+      if (this.#reconcileStep(partition)) this.#pending.delete(partition)
     }
     if (this.#pending.size > 0) return
-    this.#cancel?.()
-    this.#cancel = null
+    this.#cancelTimer?.()
+    this.#cancelTimer = null
   }
 
-  #isSettled(partition: ReconciledPartition): boolean {
-    const wanted = partitionImageOf(this.#context.image(), partition)
-    if (wanted === null) return true
-    const { replicas, target } = wanted
+  /** Takes one reconciliation step. Returns true if this broker has nothing more to do for the partition. */
+  #reconcileStep(partition: ReconciledPartition): boolean {
+    const partitionImage = partitionImageOf(this.#context.image(), partition)
+    if (partitionImage === null) return true
+    const { replicas, target } = partitionImage
     const outcome = partition.reconcile(target ?? replicas)
     if (outcome === 'not-leader') return true
     if (outcome === 'under-way') return false
     if (target === null) return true
-    this.#complete(partition, target)
+    this.#reportMoveComplete(partition, target)
     return false
   }
 
-  #complete(partition: ReconciledPartition, target: readonly ReplicaId[]): void {
+  #reportMoveComplete(partition: ReconciledPartition, target: readonly ReplicaId[]): void {
     if (this.#completing.has(partition)) return
     this.#completing.add(partition)
     this.#completeMove(partition.topicId.toString('hex'), partition.partition, target)

@@ -9,12 +9,12 @@ import { isStratalogError } from '@stratalog/proto'
 import type { LostReplica } from '../partition/partition-types.ts'
 import type { BrokerContext } from './broker-context.ts'
 
-const RETRY_MS = 2000
+const RETRY_INTERVAL_MS = 2000
 
 export class ReplicaReplacer {
   readonly #context: Pick<BrokerContext, 'clock' | 'logger'>
   readonly #renew: (lost: LostReplica) => Promise<void>
-  readonly #cancels = new Set<() => void>()
+  readonly #retryCancellers = new Set<() => void>()
   #closed = false
 
   /** @param renew asks the active controller for the next generation. */
@@ -32,7 +32,7 @@ export class ReplicaReplacer {
 
   close(): void {
     this.#closed = true
-    for (const cancel of this.#cancels) cancel()
+    for (const cancel of this.#retryCancellers) cancel()
   }
 
   #requestRenewal(lost: LostReplica): void {
@@ -43,11 +43,11 @@ export class ReplicaReplacer {
         logger.error({ topic: lost.topic, partition: lost.partition, err }, 'the lost replica cannot be rebuilt')
         return
       }
-      const cancel = clock.schedule(RETRY_MS, () => {
-        this.#cancels.delete(cancel)
+      const cancel = clock.schedule(RETRY_INTERVAL_MS, () => {
+        this.#retryCancellers.delete(cancel)
         this.#requestRenewal(lost)
       })
-      this.#cancels.add(cancel)
+      this.#retryCancellers.add(cancel)
     })
   }
 }

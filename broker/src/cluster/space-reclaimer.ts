@@ -13,7 +13,9 @@ import type { PartitionStatus } from './cluster-types.ts'
 
 export interface SpaceReclaimerOptions {
   readonly clock: Clock
+  /** Whether this broker has enough free disk space to accept writes. */
   readonly hasRoom: () => boolean
+  /** Starts a retention pass. */
   readonly retain: () => void
   /** Queries the leaders for the status of their partitions. */
   readonly statuses: () => Promise<readonly PartitionStatus[]>
@@ -26,18 +28,18 @@ const INTERVAL_MS = 5000
 
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions
-  readonly #cancel: () => void
+  readonly #cancelTimer: () => void
   #running: Promise<void> | null = null
   #isStopped = false
 
   constructor(options: SpaceReclaimerOptions) {
     this.#options = options
-    this.#cancel = options.clock.every(INTERVAL_MS, () => this.#run())
+    this.#cancelTimer = options.clock.every(INTERVAL_MS, () => this.#run())
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true
-    this.#cancel()
+    this.#cancelTimer()
     await this.#running
   }
 

@@ -10,8 +10,9 @@ import type { EventLog } from '../runtime/event-log.ts'
 const WARNING_INTERVAL_MS = 5_000
 
 /**
+ * Resolves once the registration is applied, and logs a warning every five seconds until then.
+ * Errors: SHUTTING_DOWN when `signal` aborts, and any error of MetadataLog.reached.
  * @param registeredAt end offset (exclusive) of the registration in the metadata log.
- * Errors: SHUTTING_DOWN when `signal` aborts; those of MetadataLog.reached.
  */
 export async function catchUpAtStart(
   metadataLog: Pick<MetadataLog, 'reached' | 'appliedEnd'>,

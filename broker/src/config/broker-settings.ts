@@ -8,7 +8,7 @@ import type { Setting } from './setting.ts'
 import { type StoredSettings, storedValue, topicDefaultType } from './stored-settings.ts'
 import { withNote } from './topic-settings.ts'
 
-const SECRET = /password|secret|token/
+const SECRET_NAME_PATTERN = /password|secret|token/
 
 const TYPES: Readonly<Record<Setting<unknown>['kind'], SettingType>> = {
   boolean: 'boolean',
@@ -26,20 +26,20 @@ export function describeBrokerSettings(
   stored: StoredSettings = new Map(),
 ): DescribedSetting[] {
   const table = allSettings()
-  const nativeSettings = effective.map(({ name, value: given, source }): DescribedSetting => {
+  const nativeSettings = effective.map(({ name, value: startupValue, source }): DescribedSetting => {
     const setting = table.get(name)!
     const { kind, doc, isChangeable, schema, default: fallback } = setting
-    const changed = (id: number | 'all'): string | undefined => {
+    const dynamicValueFor = (id: number | 'all'): string | undefined => {
       const text = stored.get(id)?.get(name)
       return text !== undefined && storedValue(name, setting, text) !== undefined ? text : undefined
     }
     const values: readonly (readonly [SettingSource, unknown])[] = [
-      ['dynamic-broker', changed(settings['broker.id'])],
-      ['dynamic-default', changed('all')],
-      ['broker', source === 'default' ? undefined : given],
+      ['dynamic-broker', dynamicValueFor(settings['broker.id'])],
+      ['dynamic-default', dynamicValueFor('all')],
+      ['broker', source === 'default' ? undefined : startupValue],
       ['default', fallback],
     ]
-    const isSecret = SECRET.test(name)
+    const isSecret = SECRET_NAME_PATTERN.test(name)
     const origins = values.flatMap(([from, value]): SettingOrigin[] =>
       value === undefined ? [] : [{ name, value: String(value), source: from }],
     )
@@ -55,9 +55,15 @@ export function describeBrokerSettings(
       origins: isSecret ? [] : origins,
     }
   })
-  const deletable = fixedSetting(DELETE_TOPIC_ENABLE, 'true', 'default', 'boolean', 'Topics can always be deleted.')
+  const deleteTopicEnable = fixedSetting(
+    DELETE_TOPIC_ENABLE,
+    'true',
+    'default',
+    'boolean',
+    'Topics can always be deleted.',
+  )
   const inert = storedInertSettings(stored, settings['broker.id'])
-  return withKafkaNames([...nativeSettings, ...inert, deletable])
+  return withKafkaNames([...nativeSettings, ...inert, deleteTopicEnable])
 }
 
 /** Adds a copy of each setting that has a different name in Kafka, and sorts by name. */

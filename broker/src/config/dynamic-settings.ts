@@ -36,7 +36,7 @@ export class DynamicSettings implements SettingsFollower {
   #lastStored = NOTHING_STORED
   #overrides: ReadonlyMap<string, unknown> = new Map()
   /** The values that listeners were last notified of. */
-  #notified = this.#overrides
+  #notifiedOverrides = this.#overrides
   #described: readonly DescribedSetting[] | null = null
 
   constructor(config: BrokerConfig) {
@@ -45,13 +45,13 @@ export class DynamicSettings implements SettingsFollower {
     for (const name of Object.keys(config.settings) as (keyof Settings)[]) {
       Object.defineProperty(settings, name, {
         enumerable: true,
-        get: () => (this.#current().get(name) as Settings[typeof name] | undefined) ?? config.settings[name],
+        get: () => (this.#currentOverrides().get(name) as Settings[typeof name] | undefined) ?? config.settings[name],
       })
     }
     this.settings = settings as Settings
     this.topicDefaults = {
       get: (key) => {
-        const changed = this.#current().get(TOPIC_DEFAULTS_PREFIX + key) as string | undefined
+        const changed = this.#currentOverrides().get(TOPIC_DEFAULTS_PREFIX + key) as string | undefined
         return changed ?? config.topicDefaults.get(key)
       },
     }
@@ -59,7 +59,7 @@ export class DynamicSettings implements SettingsFollower {
 
   /** All settings as reported to clients, sorted by name. */
   get described(): readonly DescribedSetting[] {
-    this.#current()
+    this.#currentOverrides()
     this.#described ??= describeBrokerSettings(this.#config, this.#lastStored)
     return this.#described
   }
@@ -70,9 +70,9 @@ export class DynamicSettings implements SettingsFollower {
   }
 
   refresh(): void {
-    const changed = this.#current()
-    if (changed === this.#notified) return
-    this.#notified = changed
+    const changed = this.#currentOverrides()
+    if (changed === this.#notifiedOverrides) return
+    this.#notifiedOverrides = changed
     for (const listener of this.#listeners) listener(this.settings)
   }
 
@@ -82,7 +82,7 @@ export class DynamicSettings implements SettingsFollower {
   }
 
   /** Returns the parsed dynamic values. */
-  #current(): ReadonlyMap<string, unknown> {
+  #currentOverrides(): ReadonlyMap<string, unknown> {
     const stored = this.#stored()
     if (stored === this.#lastStored) return this.#overrides
     this.#lastStored = stored

@@ -13,7 +13,7 @@
 
 import { type ErrorName, StratalogError, type TopicPartition } from '@stratalog/proto'
 
-/** The first release of each level, from level 1 on. */
+/** The release that introduced each level; index 0 is level 1. */
 export const RELEASES: readonly string[] = ['0.1.0', '0.2.0', '0.3.0']
 
 export type Feature =

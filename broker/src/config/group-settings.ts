@@ -9,7 +9,7 @@ export type { GroupStart } from './group-start.ts'
 /** Stored values by name. */
 export type GroupSettingValues = Readonly<Record<string, string>>
 
-/** Null = the group does not override the broker's or the topic's value. */
+/** A group's session timeout and heartbeat interval. A field is null if the group does not override the default. */
 export interface GroupTiming {
   readonly sessionTimeoutMs: number | null
   readonly heartbeatIntervalMs: number | null
@@ -47,11 +47,11 @@ interface GroupSetting extends Syntax {
   readonly documentation: string
 }
 
-const RESET = 'share.auto.offset.reset'
-const ISOLATION = 'share.isolation.level'
-const LOCK = 'share.record.lock.duration.ms'
-const DELIVERY_LIMIT = 'share.delivery.count.limit'
-const RENEW = 'share.renew.acknowledge.enable'
+const OFFSET_RESET_KEY = 'share.auto.offset.reset'
+const ISOLATION_LEVEL_KEY = 'share.isolation.level'
+const LOCK_DURATION_KEY = 'share.record.lock.duration.ms'
+const DELIVERY_LIMIT_KEY = 'share.delivery.count.limit'
+const RENEW_ENABLE_KEY = 'share.renew.acknowledge.enable'
 const HOUR_MS = 3_600_000
 
 function integer(min: number, max: number | bigint = INT32_MAX): Syntax {
@@ -94,7 +94,7 @@ function streamsSetting(syntax: Syntax, fallback: string | null): GroupSetting {
 
 /** The settings that consumer groups and share groups have in common. */
 function memberSettings(protocol: 'consumer' | 'share'): Readonly<Record<string, GroupSetting>> {
-  const immediate = 'assignments are computed immediately'
+  const noEffectReason = 'assignments are computed immediately'
   return {
     [`${protocol}.session.timeout.ms`]: {
       ...integer(1),
@@ -108,47 +108,47 @@ function memberSettings(protocol: 'consumer' | 'share'): Readonly<Record<string,
       defaultFrom: 'group.heartbeat.interval.ms',
       documentation: 'Interval between heartbeats. Members use at most a third of their session timeout.',
     },
-    [`${protocol}.assignment.interval.ms`]: noEffect(integer(0, 15_000), '1000', immediate),
-    [`${protocol}.assignor.offload.enable`]: noEffect(BOOLEAN, null, immediate),
+    [`${protocol}.assignment.interval.ms`]: noEffect(integer(0, 15_000), '1000', noEffectReason),
+    [`${protocol}.assignor.offload.enable`]: noEffect(BOOLEAN, null, noEffectReason),
   }
 }
 
-const DEAD_LETTERS = 'dead letters are copied to the topic with the suffix .dead'
+const DEAD_LETTER_REASON = 'dead letters are copied to the topic with the suffix .dead'
 
 const SETTINGS: Readonly<Record<string, GroupSetting>> = {
   ...memberSettings('consumer'),
   ...memberSettings('share'),
-  [RESET]: {
+  [OFFSET_RESET_KEY]: {
     ...string('earliest, latest, or by_duration: and a time such as PT1H or P7D', (text) => {
       return parseGroupStart(text) !== null
     }),
     default: 'latest',
     documentation: 'Where the group starts in a topic: at the first record, after the last one, or a duration ago.',
   },
-  [ISOLATION]: {
+  [ISOLATION_LEVEL_KEY]: {
     ...string('read_uncommitted or read_committed', (text) => /^read_(un)?committed$/.test(text)),
     // Differs from Kafka's default, because a queue must not deliver the jobs of an aborted transaction.
     default: 'read_committed',
     documentation: 'Whether members also receive the records of open and aborted transactions.',
   },
-  [LOCK]: {
+  [LOCK_DURATION_KEY]: {
     ...integer(1000, 12 * HOUR_MS),
     default: '30000',
     documentation: 'Time after which an unacknowledged record is redelivered, in milliseconds.',
   },
-  [DELIVERY_LIMIT]: {
+  [DELIVERY_LIMIT_KEY]: {
     ...integer(2, 10),
     default: '5',
     documentation: 'Delivery attempts per record. Unless it is set, queue.attempts of the topic applies.',
   },
-  [RENEW]: { ...BOOLEAN, default: 'true', documentation: 'Whether members may renew the lock of a record.' },
+  [RENEW_ENABLE_KEY]: { ...BOOLEAN, default: 'true', documentation: 'Whether members may renew the lock of a record.' },
   'share.partition.max.record.locks': noEffect(integer(100, 4000), '2000', 'the limit of unfinished records is fixed'),
   'errors.deadletterqueue.topic.name': noEffect(
     string('a name that does not begin with __', (text) => !text.startsWith('__')),
     '',
-    DEAD_LETTERS,
+    DEAD_LETTER_REASON,
   ),
-  'errors.deadletterqueue.copy.record.enable': noEffect(BOOLEAN, 'false', DEAD_LETTERS),
+  'errors.deadletterqueue.copy.record.enable': noEffect(BOOLEAN, 'false', DEAD_LETTER_REASON),
   'streams.acceptable.recovery.lag': streamsSetting(integer(0, INT64_MAX), null),
   'streams.assignment.interval.ms': streamsSetting(integer(0, 15_000), '1000'),
   'streams.assignor.name': streamsSetting(
@@ -172,19 +172,22 @@ export function groupTiming(settings: GroupSettingValues | null, protocol: 'cons
   }
 }
 
-/** @param defaultStart applies unless the group sets `share.auto.offset.reset`. */
+/**
+ * Parses the stored settings of a share group.
+ * @param defaultStart applies unless the group sets `share.auto.offset.reset`.
+ */
 export function shareGroupConfig(settings: GroupSettingValues, defaultStart: GroupStart = 'latest'): ShareGroupConfig {
   return {
     ...groupTiming(settings, 'share'),
-    start: parseGroupStart(settings[RESET] ?? '') ?? defaultStart,
-    lockMs: Number(settings[LOCK] ?? SETTINGS[LOCK]!.default),
-    deliveryCountLimit: numberOrNull(settings[DELIVERY_LIMIT]),
-    allowsRenew: settings[RENEW] !== 'false',
-    isolation: settings[ISOLATION] === 'read_uncommitted' ? 'uncommitted' : 'committed',
+    start: parseGroupStart(settings[OFFSET_RESET_KEY] ?? '') ?? defaultStart,
+    lockMs: Number(settings[LOCK_DURATION_KEY] ?? SETTINGS[LOCK_DURATION_KEY]!.default),
+    deliveryCountLimit: numberOrNull(settings[DELIVERY_LIMIT_KEY]),
+    allowsRenew: settings[RENEW_ENABLE_KEY] !== 'false',
+    isolation: settings[ISOLATION_LEVEL_KEY] === 'read_uncommitted' ? 'uncommitted' : 'committed',
   }
 }
 
-/** @returns the value to store. Errors: INVALID_CONFIG. */
+/** Validates a setting and returns the value to store. Errors: INVALID_CONFIG. */
 export function checkGroupSetting(name: string, text: string): string {
   const setting = Object.hasOwn(SETTINGS, name) ? SETTINGS[name]! : null
   if (setting === null) {
@@ -220,7 +223,9 @@ export function checkGroupTiming(before: GroupSettingValues, after: GroupSetting
 /** The name of the first setting that release 0.2.0 would ignore or misread, or null. */
 export function firstLevel3Setting(settings: GroupSettingValues): string | null {
   const isLevel2 = (name: string): boolean =>
-    name === LOCK || name === ISOLATION || (name === RESET && isLevel2Start(settings[name]!))
+    name === LOCK_DURATION_KEY ||
+    name === ISOLATION_LEVEL_KEY ||
+    (name === OFFSET_RESET_KEY && isLevel2Start(settings[name]!))
   return Object.keys(settings).find((name) => !isLevel2(name)) ?? null
 }
 

@@ -7,7 +7,7 @@ export interface HostPort {
   readonly port: number
 }
 
-/** @param text matches {@link HOST_PORT_PATTERN}. */
+/** Parses an address, which must match {@link HOST_PORT_PATTERN}. */
 export function parseHostPort(text: string): HostPort {
   const [, host = '', port = '0'] = HOST_PORT_PATTERN.exec(text) ?? []
   return { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) }

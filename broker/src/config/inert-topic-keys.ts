@@ -1,5 +1,5 @@
 /**
- * Kafka topic configs that are validated, stored and returned, but have no effect.
+ * *Inert* topic configs: Kafka topic configs that are validated, stored and returned, but have no effect.
  *
  * They are accepted because tools that create or mirror topics often react to a rejected config by logging it and
  * continuing with defaults, which can lose data. Ignoring the configs listed here cannot lose data.
@@ -11,8 +11,8 @@ export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
 /** Kafka reports this config only if it is set. */
 export const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
 
-const ALL_LOCAL = 'there is no tiered storage, so brokers keep all retained data'
-const THROTTLE = 'the broker setting replication.catch.up.bytes.per.second throttles all reassignments'
+const NO_TIERED_STORAGE_REASON = 'there is no tiered storage, so brokers keep all retained data'
+const THROTTLE_REASON = 'the broker setting replication.catch.up.bytes.per.second throttles all reassignments'
 
 const THROTTLED_REPLICAS = listOf('a list of PARTITION:BROKER of up to 32767 characters, or *', (items) =>
   items.join() === '*' || items.every((item) => /^(\d+:\d+)?$/.test(item)) ? items : null,
@@ -29,17 +29,17 @@ export const INERT_TOPIC_KEYS: readonly TopicConfigKey[] = [
   inert('compression.lz4.level', int32(1, 17), '9', 'the LZ4 compressor has one level'),
   inert('errors.deadletterqueue.group.enable', BOOLEAN, 'false', 'dead letters of a topic go to TOPIC.dead'),
   inert('file.delete.delay.ms', int64(0), '60000', 'files are deleted once they have no readers'),
-  inert('follower.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE),
+  inert('follower.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE_REASON),
   inert(INTERNAL_SEGMENT_BYTES, int32(), '', 'segment.bytes sets the size of segments'),
-  inert('leader.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE),
-  inert('local.retention.bytes', int64(-2), '-2', ALL_LOCAL),
-  inert('local.retention.ms', int64(-2), '-2', ALL_LOCAL),
+  inert('leader.replication.throttled.replicas', THROTTLED_REPLICAS, '', THROTTLE_REASON),
+  inert('local.retention.bytes', int64(-2), '-2', NO_TIERED_STORAGE_REASON),
+  inert('local.retention.ms', int64(-2), '-2', NO_TIERED_STORAGE_REASON),
   inert('preallocate', BOOLEAN, 'false', 'segment files grow as they are written'),
-  inert('remote.copy.lag.bytes', int64(-1), '-1', ALL_LOCAL),
-  inert('remote.copy.lag.ms', int64(-1), '0', ALL_LOCAL),
-  inert('remote.log.copy.disable', BOOLEAN, 'false', ALL_LOCAL),
-  inert('remote.log.delete.on.disable', BOOLEAN, 'false', ALL_LOCAL),
-  inert('remote.storage.enable', BOOLEAN, 'false', ALL_LOCAL),
+  inert('remote.copy.lag.bytes', int64(-1), '-1', NO_TIERED_STORAGE_REASON),
+  inert('remote.copy.lag.ms', int64(-1), '0', NO_TIERED_STORAGE_REASON),
+  inert('remote.log.copy.disable', BOOLEAN, 'false', NO_TIERED_STORAGE_REASON),
+  inert('remote.log.delete.on.disable', BOOLEAN, 'false', NO_TIERED_STORAGE_REASON),
+  inert('remote.storage.enable', BOOLEAN, 'false', NO_TIERED_STORAGE_REASON),
   inert('segment.index.bytes', int32(4), '10485760', 'indexes grow with their segment'),
   inert('segment.jitter.ms', int64(0), '0', 'segments roll at segment.ms exactly'),
 ]

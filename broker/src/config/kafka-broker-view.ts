@@ -11,7 +11,7 @@ export interface BrokerViewContext {
   readonly address: string
   /** Default replication factor of new topics. */
   readonly replicationFactor: number
-  /** Majority of `replicationFactor`. */
+  /** The size of a majority of `replicationFactor` replicas. */
   readonly majority: number
 }
 
@@ -19,22 +19,23 @@ type Settings = ReadonlyMap<string, DescribedSetting>
 
 const INT32_MAX = 2 ** 31 - 1
 
-const CONSTANTS: readonly (readonly [name: string, value: string, type: SettingType, documentation: string])[] = [
-  ['controlled.shutdown.enable', 'true', 'boolean', 'A broker transfers its leaderships before it stops.'],
-  ['group.consumer.assignors', 'uniform,range', 'list', 'The assignors of the group coordinator.'],
-  ['group.consumer.migration.policy', 'bidirectional', 'string', 'Members of both protocols can share a group.'],
-  ['group.coordinator.rebalance.protocols', 'classic,consumer,share', 'list', 'The group protocols that are served.'],
-  ['log.cleaner.enable', 'true', 'boolean', 'Compaction is always available.'],
-  ['offset.metadata.max.bytes', '4096', 'int', 'Longest metadata of a committed offset.'],
-  ['process.roles', 'broker', 'list', 'Clients reach every node as a broker.'],
-  ['remote.log.storage.system.enable', 'false', 'boolean', 'There is no tiered storage.'],
+const CONSTANT_SETTINGS: readonly (readonly [name: string, value: string, type: SettingType, documentation: string])[] =
   [
-    'transaction.two.phase.commit.enable',
-    'false',
-    'boolean',
-    'Transactions cannot be prepared for another coordinator.',
-  ],
-]
+    ['controlled.shutdown.enable', 'true', 'boolean', 'A broker transfers its leaderships before it stops.'],
+    ['group.consumer.assignors', 'uniform,range', 'list', 'The assignors of the group coordinator.'],
+    ['group.consumer.migration.policy', 'bidirectional', 'string', 'Members of both protocols can share a group.'],
+    ['group.coordinator.rebalance.protocols', 'classic,consumer,share', 'list', 'The group protocols that are served.'],
+    ['log.cleaner.enable', 'true', 'boolean', 'Compaction is always available.'],
+    ['offset.metadata.max.bytes', '4096', 'int', 'Longest metadata of a committed offset.'],
+    ['process.roles', 'broker', 'list', 'Clients reach every node as a broker.'],
+    ['remote.log.storage.system.enable', 'false', 'boolean', 'There is no tiered storage.'],
+    [
+      'transaction.two.phase.commit.enable',
+      'false',
+      'boolean',
+      'Transactions cannot be prepared for another coordinator.',
+    ],
+  ]
 
 /**
  * Returns the settings sorted by name.
@@ -47,8 +48,10 @@ export function kafkaBrokerView(
   const nativeSettings: Settings = new Map(described.map((setting) => [setting.name, setting]))
   const all = [
     ...unsetInertSettings(),
-    ...DERIVED_SETTINGS.flatMap((derivation) => derived(nativeSettings, derivation)),
-    ...CONSTANTS.map(([name, value, type, documentation]) => fixedSetting(name, value, 'default', type, documentation)),
+    ...DERIVED_SETTINGS.flatMap((derivation) => deriveSetting(nativeSettings, derivation)),
+    ...CONSTANT_SETTINGS.map(([name, value, type, documentation]) =>
+      fixedSetting(name, value, 'default', type, documentation),
+    ),
     ...described,
     ...replicationSettings(nativeSettings, context),
     ...listenerSettings(nativeSettings, context),
@@ -70,7 +73,7 @@ export function unsetInertSettings(): DescribedSetting[] {
  * Computes a derived setting, rounding times up. The source is never reported as dynamic, because tools would then try
  * to delete the derived setting.
  */
-function derived(nativeSettings: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
+function deriveSetting(nativeSettings: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
   const { value = null, source } = nativeSettings.get(ownName) ?? {}
   if (value === null) return []
   const scaled = unit === undefined || value === '-1' ? value : Math.min(Math.ceil(Number(value) / unit), INT32_MAX)
@@ -83,18 +86,18 @@ function replicationSettings(
 ): DescribedSetting[] {
   const setting = (name: string, value: number, documentation: string): DescribedSetting =>
     fixedSetting(name, String(value), 'default', 'int', documentation)
-  const replicas = 'The default replication factor.'
-  const acknowledging = 'A majority of the default replication factor: acks=all always waits for a majority.'
-  const isSet = (nativeSettings.get(MIN_INSYNC_REPLICAS)?.source ?? 'default') !== 'default'
+  const replicationFactorDoc = 'The default replication factor.'
+  const minIsrDoc = 'A majority of the default replication factor: acks=all always waits for a majority.'
+  const isMinIsrSet = (nativeSettings.get(MIN_INSYNC_REPLICAS)?.source ?? 'default') !== 'default'
   return [
-    setting('offsets.topic.replication.factor', replicationFactor, replicas),
-    setting('transaction.state.log.replication.factor', replicationFactor, replicas),
-    setting('transaction.state.log.min.isr', majority, acknowledging),
-    ...(isSet ? [] : [{ ...setting(MIN_INSYNC_REPLICAS, majority, acknowledging), isReadOnly: false }]),
+    setting('offsets.topic.replication.factor', replicationFactor, replicationFactorDoc),
+    setting('transaction.state.log.replication.factor', replicationFactor, replicationFactorDoc),
+    setting('transaction.state.log.min.isr', majority, minIsrDoc),
+    ...(isMinIsrSet ? [] : [{ ...setting(MIN_INSYNC_REPLICAS, majority, minIsrDoc), isReadOnly: false }]),
   ]
 }
 
-/** The main listener is named after the security protocol that the broker requires. */
+/** Derives Kafka's listener and authorizer settings. The main listener is named after its security protocol. */
 function listenerSettings(nativeSettings: Settings, { address }: BrokerViewContext): DescribedSetting[] {
   const textOf = (name: string): string => nativeSettings.get(name)?.value ?? ''
   const transport = textOf('tls') === 'required' ? 'SSL' : 'PLAINTEXT'

@@ -18,7 +18,7 @@ type Row = readonly [name: string, type: ValueType, fallback: string | null]
 
 const INT32_MAX = '2147483647'
 const INT64_MAX = '9223372036854775807'
-/** A count of 0 is rejected: in Kafka it bans the address, but here it would have no effect. */
+/** Connection limits per address. A count of 0 is rejected, because it bans the address in Kafka but would not here. */
 const ADDRESS_LIMITS = restricted(ANY_TEXT, 'a list of HOST:COUNT with counts above 0', (value) =>
   value === '' ? true : value.split(',').every((entry) => /:\s*0*[1-9]\d*\s*$/.test(entry)),
 )

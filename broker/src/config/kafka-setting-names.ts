@@ -41,7 +41,9 @@ export const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
   ['unclean.leader.election.enable', 'topic.defaults.unclean.leader.election.enable'],
 ])
 
-const BY_OWN_NAME: ReadonlyMap<string, string> = new Map([...KAFKA_NAMES].map(([name, ownName]) => [ownName, name]))
+const KAFKA_NAME_BY_NATIVE_NAME: ReadonlyMap<string, string> = new Map(
+  [...KAFKA_NAMES].map(([name, nativeName]) => [nativeName, name]),
+)
 
 /** A setting that is always true and is reported only to Kafka tools. */
 export const DELETE_TOPIC_ENABLE = 'delete.topic.enable'
@@ -51,11 +53,11 @@ export function isKafkaSettingName(name: string): boolean {
 }
 
 /** Resolves a Kafka alias to the Stratalog name; other names are returned unchanged. */
-export function ownSettingName(name: string): string {
+export function nativeSettingName(name: string): string {
   return KAFKA_NAMES.get(name) ?? name
 }
 
 /** Returns the Kafka alias of a setting, or its own name if it has none. */
-export function kafkaSettingName(ownName: string): string {
-  return BY_OWN_NAME.get(ownName) ?? ownName
+export function kafkaSettingName(nativeName: string): string {
+  return KAFKA_NAME_BY_NATIVE_NAME.get(nativeName) ?? nativeName
 }

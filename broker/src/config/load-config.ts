@@ -62,8 +62,10 @@ export class ConfigError extends StartupError {
   }
 }
 
+/** An unvalidated value from a flag, an environment variable or the file. */
 interface GivenValue {
   readonly name: string
+  /** The name as the user wrote it: the setting or the environment variable. */
   readonly givenAs: string
   readonly value: unknown
   readonly source: string
@@ -130,7 +132,7 @@ export function environmentName(setting: string): string {
   return ENV_PREFIX + setting.toUpperCase().replaceAll('.', '__')
 }
 
-/** Errors: ConfigError (`CONFIG_INVALID`) with all problems. */
+/** Merges and validates all sources. Errors: ConfigError (`CONFIG_INVALID`), which lists all problems. */
 export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
   const table = allSettings()
   const problems: ConfigProblem[] = []
@@ -212,8 +214,8 @@ function fromEnvironment(
 }
 
 /**
- * TOML does not allow both `tls` and `tls.cert.file` as keys, so `tls` is rewritten to `"tls."` before parsing. {@link
- * flatten} removes the trailing dot.
+ * Matches the keys `tls` and `peer.tls`. TOML does not allow both `tls` and `tls.cert.file` as keys, so `tls` is
+ * rewritten to `"tls."` before parsing. {@link flatten} removes the trailing dot.
  */
 const BARE_TLS_KEY = /^([ \t]*(?:peer\.)?)tls([ \t]*=)/gm
 

@@ -8,12 +8,12 @@
  * ```
  */
 
-/** @returns null if the rule does not match. */
+/** Maps a certificate subject to a user name. Returns null if the rule does not match. */
 export type NameRule = (name: string) => string | null
 
 const RULE = /\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,\s*|$)/y
 
-/** Errors: RangeError, which names the rule. */
+/** Parses a comma-separated list of rules. Errors: RangeError, which quotes the invalid rule. */
 export function parseNameRules(text: string): readonly NameRule[] {
   const rules: NameRule[] = []
   for (let position = 0; position < text.length; ) {
@@ -32,9 +32,9 @@ export function parseNameRules(text: string): readonly NameRule[] {
 }
 
 function newRule(pattern: string, replacement: string, caseFlag: string | undefined): NameRule {
-  const whole = regularExpression(pattern)
+  const anchoredPattern = regularExpression(pattern)
   return (name) => {
-    const match = whole.exec(name)
+    const match = anchoredPattern.exec(name)
     if (match === null) return null
     const result = replacement.replaceAll(/\\(.)|\$(\d+)/gs, (text, character?: string, digits?: string) =>
       digits === undefined ? (character ?? text) : groupText(match, digits),
@@ -53,8 +53,8 @@ function regularExpression(pattern: string): RegExp {
 }
 
 /**
- * As in Java, `$12` means group 1 followed by "2" if there are fewer than 12 groups. A reference to a missing group is
- * literal text.
+ * Expands a group reference. As in Java, `$12` means group 1 followed by "2" if there are fewer than 12 groups. A
+ * reference to a missing group is literal text.
  */
 function groupText(match: RegExpExecArray, digits: string): string {
   for (let length = digits.length; length > 0; length--) {

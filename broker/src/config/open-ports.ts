@@ -10,8 +10,8 @@ type ClientPorts = Pick<Settings, 'listen' | 'listeners' | 'tls' | 'tls.client.c
 type PeerPort = Pick<Settings, 'peer.listen' | 'peer.tls'>
 
 /**
- * Returns a warning that a client port is unsecured, including the fix and without a final period. Returns null if the
- * client ports are secured or bound to loopback.
+ * Returns a warning that a client port is unsecured, or null if all client ports are secured or bound to loopback. The
+ * text includes the fix and has no final period.
  */
 export function openPortNotice(settings: ClientPorts): string | null {
   const { auth, tls } = settings
@@ -34,7 +34,7 @@ export function unsecuredPortProblems(
   isGiven: (name: string) => boolean,
 ): { name: string; message: string }[] {
   const { auth, 'peer.listen': peerListen, 'peer.tls': peerTls } = settings
-  const open = clientAddresses(settings).find((address) => !isLoopbackAddress(address))
+  const exposedAddress = clientAddresses(settings).find((address) => !isLoopbackAddress(address))
   if (
     auth === 'required' &&
     peerTls === 'off' &&
@@ -44,8 +44,8 @@ export function unsecuredPortProblems(
     const risk = `any host that can reach peer.listen = ${peerListen} can impersonate a broker`
     return [{ name: 'peer.tls', message: `auth = required, but ${risk}: set peer.tls (to off if this is intended)` }]
   }
-  if (peerTls === 'required' && open !== undefined && !requiresAuthentication(settings) && !isGiven('auth')) {
-    const risk = `any client that can reach port ${open.port} on ${open.host} can use this broker without authentication`
+  if (peerTls === 'required' && exposedAddress !== undefined && !requiresAuthentication(settings) && !isGiven('auth')) {
+    const risk = `any client that can reach port ${exposedAddress.port} on ${exposedAddress.host} can use this broker without authentication`
     return [{ name: 'auth', message: `peer.tls = required, but ${risk}: set auth (to off if this is intended)` }]
   }
   return []

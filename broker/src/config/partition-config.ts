@@ -9,9 +9,9 @@ export type CleanupPolicy = 'delete' | 'compact' | 'compact,delete' | 'delete,co
 /** `producer` keeps each batch as its producer compressed it. */
 export type CompressionType = 'producer' | 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
-/** May change while the partition is open. */
+/** The parsed topic configs that a partition uses. They may change while the partition is open. */
 export interface PartitionConfig {
-  /** ms; -1 = no limit. */
+  /** How long records are retained; -1 = no limit. */
   readonly retentionMs: number
   /** Bytes per partition; -1 = no limit. */
   readonly retentionBytes: number
@@ -25,9 +25,9 @@ export interface PartitionConfig {
   readonly maxMessageBytes: number
   /** Whether records keep the producer's time or get the broker's. */
   readonly timestampType: 'CreateTime' | 'LogAppendTime'
-  /** ms that a producer's timestamp may be behind the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
+  /** How far a producer's timestamp may be behind the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
   readonly timestampBeforeMaxMs: number
-  /** ms that a producer's timestamp may be ahead of the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
+  /** How far a producer's timestamp may be ahead of the broker's time; `Number.MAX_SAFE_INTEGER` = no limit. */
   readonly timestampAfterMaxMs: number
   /** The codec of stored batches. */
   readonly compressionType: CompressionType
@@ -39,11 +39,11 @@ export interface PartitionConfig {
   readonly maxDecompressedBytes: number
   readonly flushPolicy: FlushPolicy
   readonly cleanupPolicy: CleanupPolicy
-  /** ms before a record may be compacted. */
+  /** Minimum age of a record before it may be compacted. */
   readonly minCompactionLagMs: number
   /** Record age in ms that triggers compaction regardless of the dirty ratio; `Number.MAX_SAFE_INTEGER` = never. */
   readonly maxCompactionLagMs: number
-  /** ms that a tombstone stays after the first compaction. */
+  /** How long a tombstone is retained after its first compaction. */
   readonly deleteRetentionMs: number
   /** Minimum uncompacted fraction of the log, 0 to 1, at which compaction starts. */
   readonly minCleanableDirtyRatio: number
@@ -57,11 +57,11 @@ export interface PartitionConfig {
 export interface QueueConfig {
   /** Delivery attempts before a job is dead-lettered. */
   readonly queueAttemptsMax: number
-  /** ms after which an unfinished job expires; -1 = never. */
+  /** Time after which an unfinished job expires; -1 = never. */
   readonly queueTtlMs: number
   /** Whether to delete jobs that all groups have finished. */
   readonly queueDoneJobs: 'keep' | 'delete'
-  /** `key`: a job waits until earlier jobs with the same key are finished. */
+  /** `put`: jobs are delivered as they arrive. `key`: a job waits until earlier jobs with the same key are finished. */
   readonly queueOrder: 'put' | 'key'
   /** Whether partitions represent priorities. */
   readonly queuePriorities: 'no' | 'yes'

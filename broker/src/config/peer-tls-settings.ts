@@ -53,7 +53,7 @@ const NOTICES: Readonly<Record<PeerTlsSettings['peer.tls'], string | null>> = {
   required: null,
 }
 
-/** Omits the notice for `off` if the peer port is bound to a loopback address. */
+/** Returns the health notice for the configured mode. `off` has none if the peer port is bound to loopback. */
 export function peerTlsNotices(settings: PeerTlsSettings & { readonly 'peer.listen': string }): readonly string[] {
   const { 'peer.tls': mode, 'peer.listen': listen } = settings
   const notice = NOTICES[mode]

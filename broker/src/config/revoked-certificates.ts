@@ -2,7 +2,7 @@
  * The value of the setting `tls.revoked.certificates`: entries separated by commas.
  *
  * ```
- *  key:SHA256[:NOTE]          every certificate with this public key, also a renewed one
+ *  key:SHA256[:NOTE]          every certificate with this public key, including renewed ones
  *  serial:HEX[@ISSUER][:NOTE] the certificate with this serial number
  *  name:CN[@ISSUER]:SECONDS   every certificate with this common name whose validity began at or before this time
  * ```
@@ -25,15 +25,16 @@ export type Revocation =
 
 const ENTRY = /^(key|serial|name):([\w.~%!*'()-]+)(?:@((?:[\da-f]{12}){1,2}))?(?::([\w.~%!*'()-]+))?$/
 
-/** Null for a malformed entry. */
+/** Parses one entry of the list. Returns null if it is malformed. */
 export function parseRevocation(entry: string): Revocation | null {
-  const [, kind, value = '', issuer = '', rest = ''] = ENTRY.exec(entry) ?? []
-  const [name, note] = [percentDecoded(value), percentDecoded(rest)]
+  const [, kind, value = '', issuer = '', lastField = ''] = ENTRY.exec(entry) ?? []
+  const [name, note] = [percentDecoded(value), percentDecoded(lastField)]
   if (name === null || note === null) return null
   if (kind === 'key' && issuer === '' && /^[\da-f]{64}$/i.test(value))
     return { kind, keyHash: value.toLowerCase(), note }
   if (kind === 'serial' && /^[\da-f]{1,64}$/i.test(value)) return { kind, serial: normalizeSerial(value), issuer, note }
-  if (kind === 'name' && /^\d{1,11}$/.test(rest)) return { kind, commonName: name, issuer, notBeforeS: Number(rest) }
+  if (kind === 'name' && /^\d{1,11}$/.test(lastField))
+    return { kind, commonName: name, issuer, notBeforeS: Number(lastField) }
   return null
 }
 

@@ -8,12 +8,12 @@ import * as v from '@badrap/valita'
 
 export interface Setting<Value> {
   readonly kind: 'integer' | 'text' | 'choice' | 'boolean'
-  /** Human-readable, such as `1 to 65535` or `one of debug, info`. */
+  /** Describes the allowed values, such as `1 to 65535` or `one of debug, info`. */
   readonly allowed: string
   /** Inclusive range of an integer setting. */
   readonly range?: { readonly min: number; readonly max: number }
   readonly default: Value
-  /** Whether the setting is dynamic. Code must read a dynamic setting on each use. */
+  /** Whether the setting is dynamic, that is, changeable at runtime. Code must read a dynamic setting on each use. */
   readonly isChangeable: boolean
   readonly doc: string
   /** Accepts typed values and text. */
@@ -36,7 +36,7 @@ function draft<Value>(setting: Omit<Setting<Value>, 'doc' | 'isChangeable'>): Se
 
 interface IntegerRange {
   readonly default: number
-  /** Inclusive, as is `max`. */
+  /** Both `min` and `max` are inclusive. */
   readonly min: number
   readonly max?: number
   /** Whether 0 is allowed in addition to the range. */
@@ -71,9 +71,9 @@ export function text(options: {
   })
 }
 
-export function choice<const Value extends string>(fallback: Value, of: readonly Value[]): SettingDraft<Value> {
-  const schema = v.union(...of.map((value) => v.literal(value))) as v.Type<Value>
-  return draft({ kind: 'choice', allowed: `one of ${of.join(', ')}`, default: fallback, schema })
+export function choice<const Value extends string>(fallback: Value, choices: readonly Value[]): SettingDraft<Value> {
+  const schema = v.union(...choices.map((value) => v.literal(value))) as v.Type<Value>
+  return draft({ kind: 'choice', allowed: `one of ${choices.join(', ')}`, default: fallback, schema })
 }
 
 export function boolean(fallback: boolean): SettingDraft<boolean> {

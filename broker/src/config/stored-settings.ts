@@ -3,7 +3,7 @@ import { nearestName, StratalogError } from '@stratalog/proto'
 import type { Feature } from './feature-levels.ts'
 import { DERIVED_SETTINGS } from './kafka-derived-settings.ts'
 import { inertBrokerSetting, isKafkaSecuritySetting, WIDER_RANGES } from './kafka-dynamic-settings.ts'
-import { kafkaSettingName, ownSettingName } from './kafka-setting-names.ts'
+import { kafkaSettingName, nativeSettingName } from './kafka-setting-names.ts'
 import { allSettings } from './load-config.ts'
 import type { Setting } from './setting.ts'
 import { TOPIC_DEFAULTS_PREFIX, topicConfigKey } from './topic-config.ts'
@@ -35,23 +35,23 @@ const SYNTAX: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: 
 export function checkedChange({ set, unset }: SettingsChange): SettingsChange | StratalogError {
   const table = allSettings()
   const normalizedChange = { set: {} as Record<string, string>, unset: [] as string[] }
-  for (const [given, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
-    const name = ownSettingName(given)
+  for (const [givenName, value] of [...Object.entries(set), ...unset.map((name) => [name, null] as const)]) {
+    const name = nativeSettingName(givenName)
     const setting = table.get(name)
     const type = setting === undefined ? inertBrokerSetting(name)?.type : dynamicType(name, setting)
-    if (type === undefined) return invalid(given, unknownNameMessage(given, table))
+    if (type === undefined) return invalidConfig(givenName, unknownNameMessage(givenName, table))
     if (Object.hasOwn(normalizedChange.set, name) || normalizedChange.unset.includes(name))
-      return invalid(given, `${name} is changed twice`)
+      return invalidConfig(givenName, `${name} is changed twice`)
     if (setting?.isChangeable === false) {
-      const how = 'change its flag, variable or file, and restart the broker'
-      return invalid(given, `${given} cannot be changed while a broker runs: ${how}`)
+      const remedy = 'change its flag, variable or file, and restart the broker'
+      return invalidConfig(givenName, `${givenName} cannot be changed while a broker runs: ${remedy}`)
     }
-    const normal = value === null ? null : type.normalize(value)
+    const normalizedValue = value === null ? null : type.normalize(value)
     if (value === null) normalizedChange.unset.push(name)
-    else if (normal !== null) normalizedChange.set[name] = normal
+    else if (normalizedValue !== null) normalizedChange.set[name] = normalizedValue
     else {
-      const text = `${given} = ${JSON.stringify(value)} is not allowed: it must be ${type.allowed}`
-      return invalid(given, text, { value, allowed: type.allowed })
+      const text = `${givenName} = ${JSON.stringify(value)} is not allowed: it must be ${type.allowed}`
+      return invalidConfig(givenName, text, { value, allowed: type.allowed })
     }
   }
   return normalizedChange
@@ -105,6 +105,6 @@ function advice(name: string, table: ReadonlyMap<string, unknown>): string {
   return isKafkaSecuritySetting(name) ? ': listeners, TLS and authentication are configured when a broker starts' : ''
 }
 
-function invalid(key: string, message: string, metadata: Record<string, string> = {}): StratalogError {
+function invalidConfig(key: string, message: string, metadata: Record<string, string> = {}): StratalogError {
   return new StratalogError('INVALID_CONFIG', message, { metadata: { key, ...metadata } })
 }

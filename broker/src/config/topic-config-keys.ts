@@ -1,4 +1,4 @@
-/** The table of topic configs that have an effect: type, range, default and documentation. Names and ranges are Kafka's. */
+/** The topic configs that have an effect: type, range, default and documentation. Names and ranges are Kafka's. */
 import type { Feature } from './feature-levels.ts'
 import { INT64_MAX } from './kafka-values.ts'
 import type { PartitionConfig, QueueConfig } from './partition-config.ts'
@@ -13,7 +13,7 @@ export interface TopicConfig extends PartitionConfig, QueueConfig {
 
 export interface TopicConfigKey {
   readonly key: string
-  /** Null for a config that is stored and has no effect. */
+  /** The property that holds the parsed value; null for a config that is stored but has no effect. */
   readonly field: keyof TopicConfig | null
   readonly type: ValueType
   readonly default: string

@@ -59,10 +59,10 @@ export function checkTopicConfigKey(key: string): StratalogError | null {
  * @param textOf returns the value of a config, which must already have been validated.
  */
 export function checkCompactionLags(textOf: (key: string) => string | undefined): StratalogError | null {
-  const [min = null, max = null] = ['min', 'max'].map((end) => parseLong(textOf(`${end}.compaction.lag.ms`) ?? ''))
+  const [min = null, max = null] = ['min', 'max'].map((bound) => parseLong(textOf(`${bound}.compaction.lag.ms`) ?? ''))
   if (min === null || max === null || min <= max) return null
   const text = `max.compaction.lag.ms is ${max}; it must be at least min.compaction.lag.ms, which is ${min}`
-  return invalid('max.compaction.lag.ms', text, {})
+  return invalidConfig('max.compaction.lag.ms', text, {})
 }
 
 /** Normalizes the values. Invalid entries are left unchanged for the controller to reject. */
@@ -109,14 +109,14 @@ export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerD
   // An empty policy neither deletes nor compacts.
   if (parsed['cleanupPolicy'] === '')
     Object.assign(parsed, { cleanupPolicy: 'delete', retentionMs: -1, retentionBytes: -1 })
-  return withinEngineLimits(parsed as unknown as TopicConfig)
+  return clampToLogLimits(parsed as unknown as TopicConfig)
 }
 
 /**
  * Clamps values from Kafka's wider ranges to the limits of the log. Clamping never causes data to be deleted earlier or
  * synced later than configured.
  */
-function withinEngineLimits(config: TopicConfig): TopicConfig {
+function clampToLogLimits(config: TopicConfig): TopicConfig {
   const { indexIntervalBytes, minCleanableDirtyRatio, flushMessages, flushMs } = config
   const needsSync = flushMessages < Number.MAX_SAFE_INTEGER || flushMs < REPLICATED_FLUSH_MS_MIN
   return {
@@ -142,16 +142,16 @@ function parseValue(entry: TopicConfigKey, text: string): string | number {
 
 function invalidValue({ key, type: { allowed } }: TopicConfigKey, text: string): StratalogError {
   const value = text.slice(0, QUOTED_CHARS_MAX)
-  return invalid(key, `${key} is ${JSON.stringify(value)}; it must be ${allowed}`, { value, allowed })
+  return invalidConfig(key, `${key} is ${JSON.stringify(value)}; it must be ${allowed}`, { value, allowed })
 }
 
 function unknownKey(key: string): StratalogError {
   const suggestion = nearestName(key, [...BY_KEY.keys()])
   const known = EFFECTIVE_TOPIC_KEYS.map((entry) => entry.key).join(', ')
   const advice = suggestion === null ? `known keys are ${known}` : `did you mean ${suggestion}?`
-  return invalid(key, `there is no topic configuration ${JSON.stringify(key)}; ${advice}`, {})
+  return invalidConfig(key, `there is no topic configuration ${JSON.stringify(key)}; ${advice}`, {})
 }
 
-function invalid(key: string, message: string, metadata: Record<string, string>): StratalogError {
+function invalidConfig(key: string, message: string, metadata: Record<string, string>): StratalogError {
   return new StratalogError('INVALID_CONFIG', message, { metadata: { key, ...metadata } })
 }

@@ -14,7 +14,7 @@ export interface TopicSettingsInput {
 
 /**
  * Returns the settings sorted by name. If `min.insync.replicas` is not set, the size of a majority is reported as its
- * value. Its source is then a cluster-wide default, as in Kafka.
+ * value, with the source `dynamic-default` (a cluster-wide default), as in Kafka.
  */
 export function describeTopicSettings({ configs, brokerSettings, majority }: TopicSettingsInput): DescribedSetting[] {
   const defaults = new Map(brokerSettings.map(({ name, origins }) => [name, origins]))
@@ -24,9 +24,9 @@ export function describeTopicSettings({ configs, brokerSettings, majority }: Top
   return TOPIC_CONFIG_KEYS.filter(({ key }) => key !== INTERNAL_SEGMENT_BYTES || configs.has(key))
     .map((entry): DescribedSetting => {
       const { key: name, field, type } = entry
-      const own = configs.get(name)
+      const topicValue = configs.get(name)
       const origins = [
-        ...(own === undefined ? [] : [{ name, value: own, source: 'topic' } as const]),
+        ...(topicValue === undefined ? [] : [{ name, value: topicValue, source: 'topic' } as const]),
         ...(inherited(name) ?? [{ name, value: entry.default, source: 'default' } as const]),
       ].map((origin) =>
         name === MIN_INSYNC_REPLICAS && origin.source === 'default'

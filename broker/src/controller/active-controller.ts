@@ -4,6 +4,8 @@
  * ```
  *  queue ─> decide on the image ─> append one batch ─> committed ─> applied ─> respond
  * ```
+ * A *decision* turns a command and the metadata image into records, or into an error.
+ *
  * Invariant: a decision is made only when the image contains every record that can be committed before the decision's
  * own records. That is the whole log as of this broker's election, plus everything that this broker has appended since.
  * Each decision therefore waits until the previous batch is applied. If a batch's outcome is unknown, decisions wait
@@ -19,7 +21,7 @@ import { METADATA_BATCH_BYTES_MAX } from '../metadata/metadata-topic.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
-import { lacksStorage, RefusedBrokers } from './lost-storage.ts'
+import { lacksStorage, RejectedBrokers } from './lost-storage.ts'
 import type { ControllerResponse } from './peer-requests.ts'
 
 export interface PendingCommand {
@@ -77,7 +79,7 @@ interface Decisions {
 export class ActiveController {
   readonly #options: ActiveControllerOptions
   readonly #context: DecisionContext
-  readonly #refusedBrokers = new RefusedBrokers()
+  readonly #refusedBrokers = new RejectedBrokers()
   readonly #stopListening: () => void
   #queue: QueuedCommand[] = []
   /** Commands in the queue and those whose commit is awaited. */
@@ -89,15 +91,16 @@ export class ActiveController {
   constructor(options: ActiveControllerOptions) {
     this.#options = options
     this.#context = { ...options.context, comesWithoutStorage: (broker) => this.#refusedBrokers.has(broker) }
-    this.#stopListening = options.metadataLog.onAdvance(() => this.#advance())
+    this.#stopListening = options.metadataLog.onAdvance(() => this.#processQueue())
   }
 
   /**
    * Queues a command, and resolves once its records are applied on this broker.
    *
-   * Errors: those of the decision; NOT_CONTROLLER and REQUEST_TIMED_OUT, after which the outcome is unknown until the
-   * command is retried with the same id; OVERLOADED, SHUTTING_DOWN; DISK_FULL or STORAGE_ERROR while this broker cannot
-   * store metadata.
+   * Errors:
+   * - any error of the command's decision, OVERLOADED, SHUTTING_DOWN;
+   * - NOT_CONTROLLER or REQUEST_TIMED_OUT, after which the outcome is unknown until a retry with the same id;
+   * - DISK_FULL or STORAGE_ERROR while this broker cannot store metadata.
    */
   async submit(command: PendingCommand): Promise<ControllerResponse> {
     const { command: requested } = command
@@ -116,7 +119,7 @@ export class ActiveController {
     })
     this.#pending.add(queued)
     this.#queue.push(queued)
-    this.#advance()
+    this.#processQueue()
     try {
       return await promise
     } finally {
@@ -133,16 +136,16 @@ export class ActiveController {
     for (const { reject } of this.#pending) reject(new StratalogError('SHUTTING_DOWN'))
   }
 
-  #advance(): void {
+  #processQueue(): void {
     const { metadataLog } = this.#options
     if (this.#queue.length === 0 || this.#closed) return
     const error = metadataLog.isLeader ? metadataLog.storeFault : notController(metadataLog)
     if (error !== null) for (const { reject } of this.#queue.splice(0)) reject(error)
-    while (this.#queue.length > 0 && metadataLog.isLeader && this.#isCurrent()) this.#decideNext()
+    while (this.#queue.length > 0 && metadataLog.isLeader && this.#isImageCurrent()) this.#decideNext()
   }
 
   /** Whether the image contains everything that precedes the next decision. */
-  #isCurrent(): boolean {
+  #isImageCurrent(): boolean {
     const { metadataLog } = this.#options
     const { leaderEpoch, logEndOffset } = metadataLog
     const { metadataOffset } = metadataLog.image
@@ -158,7 +161,7 @@ export class ActiveController {
   /** Decides on the first queued commands and appends their records. There must be no await between these two steps. */
   #decideNext(): void {
     const { metadataLog, clock } = this.#options
-    const { outcomes, records, clusterId } = this.#decide(metadataLog.image)
+    const { outcomes, records, clusterId } = this.#decideBatch(metadataLog.image)
     if (records.length === 0) {
       completeCommands(outcomes, clusterId, metadataLog.image.metadataOffset)
       return
@@ -177,24 +180,24 @@ export class ActiveController {
       })
   }
 
-  /** Takes at least one command off the queue. */
-  #decide(image: MetadataImage): Decisions {
+  /** Takes the commands of the next batch off the queue (at least one) and decides on them. */
+  #decideBatch(image: MetadataImage): Decisions {
     const outcomes: Outcome[] = []
     const records: AttributedRecord[] = []
     let bytes = 0
-    let next = image
+    let nextImage = image
     while (this.#queue.length > 0 && outcomes.length < BATCH_COMMANDS_MAX && bytes < BATCH_BYTES_MAX) {
       const queued = this.#queue[0]!
       const isBatchable = BATCHABLE_COMMANDS.has(queued.command.type)
       if (outcomes.length > 0 && !isBatchable) break
       this.#queue.shift()
-      const decision = decideOnce(next, queued.commandId, queued.command, this.#context)
-      this.#refusedBrokers.decided(queued.command, decision, next)
+      const decision = decideOnce(nextImage, queued.commandId, queued.command, this.#context)
+      this.#refusedBrokers.recordDecision(queued.command, decision, nextImage)
       if (decision instanceof StratalogError) {
         outcomes.push({ kind: 'error', queued, error: decision })
         continue
       }
-      const after = replay(next, decision.records)
+      const after = replay(nextImage, decision.records)
       if (queued.validateOnly) {
         const topic = topicOf(after, decision.result['topicId'])
         outcomes.push({ kind: 'answer', queued, result: { result: decision.result, topic } })
@@ -207,7 +210,7 @@ export class ActiveController {
         outcomes.push({ kind: 'error', queued, error: new StratalogError('INVALID_REQUEST', text) })
         continue
       }
-      next = after
+      nextImage = after
       bytes += addedBytes
       // The user is stored with the command's last record, `command-executed`.
       records.push(
@@ -219,7 +222,7 @@ export class ActiveController {
       outcomes.push({ kind: 'answer', queued, result: { result: decision.result, topic: null } })
       if (!isBatchable) break
     }
-    return { outcomes, records, clusterId: next.clusterId ?? '' }
+    return { outcomes, records, clusterId: nextImage.clusterId ?? '' }
   }
 }
 

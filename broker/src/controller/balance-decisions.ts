@@ -8,7 +8,7 @@ import type { MetadataRecord } from '../metadata/metadata-records.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 import { decideMovePartition } from './move-decisions.ts'
 
-/** Starts a round on request, without a broker joining or leaving. */
+/** Starts a balancing round on explicit request. Rounds also start when a broker joins or leaves. */
 export function decideRequestBalancing(image: MetadataImage): Decision {
   if (image.balance.isPaused) {
     const hint = 'Resume it first: `stratalog cluster balance --resume`.'
@@ -35,10 +35,10 @@ export function decideBalancePartitions(
   const records: MetadataRecord[] = []
   const moved = new Set<string>()
   for (const { topic, partition, from, to } of isPaused || !isUnderWay ? [] : steps) {
-    const found = image.topicsByName.get(topic)
-    const current = found?.partitions[partition]
-    if (found === undefined || current === undefined || current.target !== null) continue
-    const key = partitionKey({ topicId: found.topicId, partition })
+    const topicImage = image.topicsByName.get(topic)
+    const current = topicImage?.partitions[partition]
+    if (topicImage === undefined || current === undefined || current.target !== null) continue
+    const key = partitionKey({ topicId: topicImage.topicId, partition })
     if (kept.has(key) || moved.has(key)) continue
     const isAsPlanned =
       current.replicas.length === from.length && current.replicas.every(({ brokerId }, i) => brokerId === from[i])
@@ -73,13 +73,13 @@ export function decideManualMove(
   const decision = decideMovePartition(image, command, context)
   const topicId = image.topicsByName.get(command.topic)?.topicId
   if (topicId === undefined || !image.balance.isUnderWay) return decision
-  const kept = { topicId, partition: command.partition }
-  if (image.balance.kept.has(partitionKey(kept))) return decision
-  const excluded = { type: 'balancing-excluded', ...kept } as const
+  const partitionRef = { topicId, partition: command.partition }
+  if (image.balance.kept.has(partitionKey(partitionRef))) return decision
+  const excluded = { type: 'balancing-excluded', ...partitionRef } as const
   if (!isStratalogError(decision, 'REASSIGNMENT_IN_PROGRESS')) {
     return decision instanceof StratalogError ? decision : accepted([...decision.records, excluded], decision.result)
   }
-  const cancelled = { type: 'reassignment-cancelled', ...kept } as const
+  const cancelled = { type: 'reassignment-cancelled', ...partitionRef } as const
   const move = decideMovePartition(replay(image, [cancelled]), command, context)
   return move instanceof StratalogError ? move : accepted([cancelled, ...move.records, excluded], move.result)
 }

@@ -32,11 +32,11 @@ import { ReplicaPlacer, takesReplicas } from './placement.ts'
 /** Maximum number of partitions listed in an error. */
 const LISTED_COUNT_MAX = 3
 
-/** Decides on the cluster's first records; none if the same cluster was already founded. */
+/** Decides on the records that bootstrap the cluster. Writes none if the same cluster already exists. */
 export function decideFoundCluster(image: MetadataImage, command: CommandOf<'found-cluster'>): Decision {
   const { clusterId, controllers, featureLevel } = command
   if (image.clusterId === clusterId) return accepted([])
-  if (image.clusterId !== null) return otherCluster(image.clusterId, clusterId)
+  if (image.clusterId !== null) return clusterIdMismatchError(image.clusterId, clusterId)
   const ids = new Set(controllers.map(({ brokerId }) => brokerId))
   if (clusterId === '' || controllers.length === 0 || ids.size < controllers.length) {
     return invalid('a new cluster needs an id and at least one controller, without duplicates')
@@ -53,17 +53,19 @@ const FORMER_RUN_COUNT_MAX = 100
  * Decides whether a starting broker belongs to the cluster and still has its data. Result: storageLost.
  *
  * A *run* is one start of a broker process. The broker sends the ids of its recent runs (its history), and these are
- * compared with the run that was last registered. "Likewise" means the same error as for a restart.
+ * compared with the run that was last registered.
  *
  * ```
- *  data directory   last registered run   case              outcome
- *  same             in its history        a restart         accepted (DUPLICATE_BROKER_REGISTRATION while that run is up)
- *  same             its current run       a retry           as before
- *  any              a later run           a late message    DUPLICATE_BROKER_REGISTRATION
- *  same             unknown to it         an old backup     accepted, storage lost (likewise while that run is up)
- *  different                              a wiped disk      accepted, storage lost (likewise)
- *  of a removed broker                    not allowed       BROKER_DECOMMISSIONED
+ *  data directory      last registered run    case             outcome
+ *  same                in the history         a restart        accepted (1)
+ *  same                the current run        a retry          the result of the first attempt
+ *  any                 a later run            a late message   DUPLICATE_BROKER_REGISTRATION
+ *  same                not in the history     an old backup    accepted, storage lost (1)
+ *  different           any                    a wiped disk     accepted, storage lost (1)
+ *  a removed broker's  any                    not allowed      BROKER_DECOMMISSIONED
  * ```
+ * (1) Rejected with DUPLICATE_BROKER_REGISTRATION while the last registered run is still up.
+ *
  * Lost storage is accepted only if the other brokers can replace it: see {@link checkLostStorage}.
  * Before any of this, a broker that does not support the cluster's feature level is rejected with INVALID_REQUEST.
  */
@@ -77,9 +79,9 @@ export function decideRegisterBroker(
   const error = checkRegistration(registration)
   if (error !== null) return error
   if (image.clusterId === null) return new StratalogError('LEADER_NOT_AVAILABLE', 'the cluster is not founded yet')
-  if (clusterId !== null && clusterId !== image.clusterId) return otherCluster(image.clusterId, clusterId)
-  const tooOld = checkJoining(image, brokerId, featureLevelMax)
-  if (tooOld !== null) return tooOld
+  if (clusterId !== null && clusterId !== image.clusterId) return clusterIdMismatchError(image.clusterId, clusterId)
+  const featureLevelError = checkJoining(image, brokerId, featureLevelMax)
+  if (featureLevelError !== null) return featureLevelError
   if (isRemovedDirectory(image, directoryId)) {
     const text = `broker ${brokerId} presents data directory ${directoryId}, whose broker was decommissioned`
     return new StratalogError('BROKER_DECOMMISSIONED', text)
@@ -118,8 +120,8 @@ export function decideDrainBroker(
       const candidate = image.brokers.get(other)
       return other !== brokerId && candidate !== undefined && !candidate.isDrained && isBrokerUp(candidate)
     }
-    const refusal = checkQuorums(image, brokerId, staysUp, `broker ${brokerId} stops`)
-    if (refusal !== null) return refusal
+    const quorumError = checkQuorums(image, brokerId, staysUp, `broker ${brokerId} stops`)
+    if (quorumError !== null) return quorumError
   }
   return accepted([{ type: 'broker-drained', brokerId, drained }])
 }
@@ -141,10 +143,10 @@ export function decideDecommissionBroker(
   if (broker.isDecommissioning === decommissioning) return accepted([], { remainingCount })
   const record: MetadataRecord = { type: 'broker-decommissioned', brokerId, decommissioning }
   if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId)], { remainingCount })
-  const refusal = checkDecommission(image, brokerId, context)
-  if (refusal !== null) return refusal
-  const controller = replaceController(image, brokerId, context)
-  return accepted([record, ...controller, ...movesOffBroker(image, brokerId, context)], { remainingCount })
+  const quorumError = checkDecommission(image, brokerId, context)
+  if (quorumError !== null) return quorumError
+  const controllerRecords = replaceController(image, brokerId, context)
+  return accepted([record, ...controllerRecords, ...movesOffBroker(image, brokerId, context)], { remainingCount })
 }
 
 /** Continues decommissioning a broker, and removes it once it is empty. Result: removed, remainingCount. */
@@ -159,14 +161,17 @@ export function decideMaybeRemoveBroker(
   if (broker instanceof StratalogError) return broker
   if (!broker.isDecommissioning) return invalid(`broker ${brokerId} is not being decommissioned`)
   const remainingCount = replicaCount(image, brokerId)
-  const controller = replaceController(image, brokerId, context)
+  const controllerRecords = replaceController(image, brokerId, context)
   if (remainingCount > 0) {
-    return accepted([...controller, ...movesOffBroker(image, brokerId, context)], { removed: false, remainingCount })
+    return accepted([...controllerRecords, ...movesOffBroker(image, brokerId, context)], {
+      removed: false,
+      remainingCount,
+    })
   }
   // The old controller's vote may be needed to remove it from the metadata quorum. The broker is therefore removed from
   // the cluster in a later step.
   if (replicaOn(image.controllers, brokerId) !== undefined) {
-    return accepted(controller, { removed: false, remainingCount })
+    return accepted(controllerRecords, { removed: false, remainingCount })
   }
   return withBalancing(accepted([{ type: 'broker-removed', brokerId }], { removed: true, remainingCount }), image)
 }
@@ -206,14 +211,14 @@ function acceptRegistration(
 /** Handles a repeated registration of the same run, in which only the addresses can differ. */
 function acceptRepeatedRegistration(known: BrokerImage, registration: BrokerRegistration): Decision {
   const { host, port, rack, peerHost, peerPort } = registration
-  const isKnown =
+  const isUnchanged =
     known.host === host &&
     known.port === port &&
     known.rack === rack &&
     known.peerHost === peerHost &&
     known.peerPort === peerPort
   const { storageLost } = known
-  if (isKnown) return accepted([], { storageLost })
+  if (isUnchanged) return accepted([], { storageLost })
   const { clusterId: _, runs: __, ...broker } = registration
   const { run, formerRuns } = known
   return accepted([{ type: 'broker-registered', ...broker, run, formerRuns, storageLost: false }], { storageLost })
@@ -246,7 +251,10 @@ function* partitionsOf(image: MetadataImage): Generator<readonly [topic: TopicIm
   }
 }
 
-/** An error if a partition, or the metadata log, would be left without a majority. */
+/**
+ * Returns an error if a partition of the broker, or the metadata log, would be left without a majority.
+ * @param event the cause, for the error message, such as "broker 1 stops".
+ */
 export function checkQuorums(
   image: MetadataImage,
   brokerId: number,
@@ -276,10 +284,10 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
     const broker = image.brokers.get(other)
     return broker !== undefined && context.isBrokerUp(broker)
   }
-  const refusal =
+  const quorumError =
     checkOnlyReplicas(image, brokerId, isUp) ??
     checkQuorums(image, brokerId, isUp, `broker ${brokerId} is decommissioned`)
-  if (refusal !== null) return refusal
+  if (quorumError !== null) return quorumError
   const placer = placerWithout(image, brokerId, context)
   for (const [topic, { partition, replicas, target }] of partitionsOf(image)) {
     const brokerIds = (target ?? replicas).map((replica) => replica.brokerId)
@@ -296,14 +304,16 @@ function checkOnlyReplicas(
   brokerId: number,
   isUp: (replica: ReplicaId) => boolean,
 ): StratalogError | null {
-  const only: string[] = []
+  const soleReplicaNames: string[] = []
   for (const [{ name }, { partition, replicas }] of partitionsOf(image)) {
     const [first] = replicas
-    if (replicas.length === 1 && first?.brokerId === brokerId && !isUp(first)) only.push(`${name}-${partition}`)
+    if (replicas.length === 1 && first?.brokerId === brokerId && !isUp(first))
+      soleReplicaNames.push(`${name}-${partition}`)
   }
-  if (only.length === 0) return null
-  const more = only.length > LISTED_COUNT_MAX ? ` and ${only.length - LISTED_COUNT_MAX} more` : ''
-  const names = `${only.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
+  if (soleReplicaNames.length === 0) return null
+  const more =
+    soleReplicaNames.length > LISTED_COUNT_MAX ? ` and ${soleReplicaNames.length - LISTED_COUNT_MAX} more` : ''
+  const names = `${soleReplicaNames.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
   const text = `broker ${brokerId} is down and has the only replica of ${names}: restart it, or delete these topics if their data is not needed`
   return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: `The records of ${names} exist on no other broker.` })
 }
@@ -339,9 +349,9 @@ function movesOffBroker(image: MetadataImage, brokerId: number, context: Decisio
 function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataRecord[] {
   const records: MetadataRecord[] = []
   for (const [{ topicId }, { partition, replicas, target }] of partitionsOf(image)) {
-    const leaves =
+    const isMovingAway =
       target !== null && replicaOn(replicas, brokerId) !== undefined && replicaOn(target, brokerId) === undefined
-    if (leaves) records.push({ type: 'reassignment-cancelled', topicId, partition })
+    if (isMovingAway) records.push({ type: 'reassignment-cancelled', topicId, partition })
   }
   return records
 }
@@ -365,8 +375,8 @@ function replaceController(image: MetadataImage, brokerId: number, { isBrokerUp 
   return [{ type: 'controllers-changed', controllers: [...others, controller] }]
 }
 
-function otherCluster(own: string, requested: string): StratalogError {
-  return new StratalogError('INCONSISTENT_CLUSTER_ID', `this is cluster ${own}, not ${requested}`)
+function clusterIdMismatchError(actual: string, requested: string): StratalogError {
+  return new StratalogError('INCONSISTENT_CLUSTER_ID', `this is cluster ${actual}, not ${requested}`)
 }
 
 function invalid(message: string): StratalogError {

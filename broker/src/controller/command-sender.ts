@@ -29,8 +29,8 @@ export interface CommandSenderOptions {
   readonly random: () => number
 }
 
-const PAUSE_MIN_MS = 10
-const PAUSE_MAX_MS = 500
+const BACKOFF_MIN_MS = 10
+const BACKOFF_MAX_MS = 500
 
 /** Errors after which the command is retried with the same id. */
 const RETRIABLE_ERRORS: ReadonlySet<string> = new Set([
@@ -64,8 +64,10 @@ export class CommandSender {
   }
 
   /**
-   * Errors: those of the decision; NOT_CONTROLLER, BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT when the time is up;
-   * SHUTTING_DOWN.
+   * Sends a command and resolves once this broker has applied it.
+   *
+   * Errors: any error of the command's decision; NOT_CONTROLLER, BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT at the
+   * deadline; SHUTTING_DOWN.
    */
   async send(command: PendingCommand): Promise<ControllerResponse> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
@@ -83,7 +85,7 @@ export class CommandSender {
     const { clock, metadataLog, random } = this.#options
     const deadlineMs = clock.monotonicMs() + command.timeoutMs
     const topic = command.validateOnly ? null : topicOf(command.command)
-    for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(PAUSE_MAX_MS, pauseMs * 2)) {
+    for (let backoffMs = BACKOFF_MIN_MS; ; backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2)) {
       if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
       try {
         const response = await this.#attempt(command, deadlineMs - clock.monotonicMs())
@@ -92,14 +94,15 @@ export class CommandSender {
       } catch (error) {
         if (!isStratalogError(error) || !RETRIABLE_ERRORS.has(error.code) || this.#closed) throw error
         if (metadataLog.stoppedBy !== null) throw metadataLog.stoppedBy
-        if (clock.monotonicMs() + pauseMs >= deadlineMs) throw error
+        if (clock.monotonicMs() + backoffMs >= deadlineMs) throw error
       }
-      await this.#pause(pauseMs * (0.5 + random() / 2))
+      await this.#backOff(backoffMs * (0.5 + random() / 2))
     }
   }
 
   /**
-   * Forwards another broker's request, once. Errors: NOT_CONTROLLER, those of PeerRequests.send and of the controller.
+   * Sends a request to the active controller, without retries. The receiver does not forward it again.
+   * Errors: NOT_CONTROLLER, and any error of PeerRequests.send or of the controller.
    */
   async forward(request: ControllerRequest): Promise<ControllerResponse> {
     const { requests, metadataLog, brokerId, featureLevelMaxOf } = this.#options
@@ -107,8 +110,8 @@ export class CommandSender {
     if (leaderId === null || leaderId === brokerId) throw notController(metadataLog)
     const featureLevelMax = featureLevelMaxOf(leaderId)
     const command = commandFor(leaderId, featureLevelMax, request.command)
-    const { user, ...rest } = request
-    const withUser = user !== undefined && supportsUserField(featureLevelMax) ? { ...rest, user } : rest
+    const { user, ...withoutUser } = request
+    const withUser = user !== undefined && supportsUserField(featureLevelMax) ? { ...withoutUser, user } : withoutUser
     return await requests.send(leaderId, CONTROLLER, { ...withUser, command, mayForward: false }, request.timeoutMs)
   }
 
@@ -147,7 +150,7 @@ export class CommandSender {
     })
     metadataLog
       .reached(metadataOffset)
-      .then(() => (topic === null ? undefined : metadataLog.settled(topic)))
+      .then(() => (topic === null ? undefined : metadataLog.whenTopicApplied(topic)))
       .then(resolve, reject)
     try {
       await promise
@@ -156,15 +159,15 @@ export class CommandSender {
     }
   }
 
-  /** Waits; a change of leadership ends it early. */
-  #pause(pauseMs: number): Promise<void> {
+  /** Waits for `backoffMs`, or until the leadership of the metadata log changes. */
+  #backOff(backoffMs: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         cancel()
         this.#wakers.delete(wake)
         resolve()
       }
-      const cancel = this.#options.clock.schedule(pauseMs, wake)
+      const cancel = this.#options.clock.schedule(backoffMs, wake)
       this.#wakers.add(wake)
     })
   }
@@ -181,6 +184,7 @@ export class CommandSender {
   }
 }
 
+/** Returns a string that changes whenever the leadership of the metadata log does. */
 function leadershipOf({ isLeader, leaderId, leaderEpoch }: MetadataLog): string {
   return `${leaderEpoch} ${leaderId} ${isLeader}`
 }

@@ -76,6 +76,7 @@ export interface PartitionStep {
 
 export type Command =
   | {
+      /** Bootstraps a new cluster by writing its first records. */
       readonly type: 'found-cluster'
       readonly clusterId: string
       readonly controllers: readonly ReplicaId[]
@@ -127,6 +128,7 @@ export type Command =
       readonly force: boolean
     }
   | { readonly type: 'decommission-broker'; readonly brokerId: number; readonly decommissioning: boolean }
+  /** Continues to move replicas off a decommissioning broker, and removes the broker once it has none. */
   | { readonly type: 'maybe-remove-broker'; readonly brokerId: number }
   | {
       readonly type: 'move-partition'
@@ -144,6 +146,7 @@ export type Command =
       readonly target: readonly ReplicaId[]
     }
   | {
+      /** Replaces a lost replica by an empty one of the next generation. */
       readonly type: 'renew-replica'
       readonly topicId: string
       readonly partition: number
@@ -154,7 +157,7 @@ export type Command =
   | { readonly type: 'request-balancing' }
   | { readonly type: 'pause-balancing'; readonly paused: boolean }
   | { readonly type: 'balance-partitions'; readonly steps: readonly PartitionStep[] }
-  /** `requestCount` is the image's value at the time when the cluster was found to be balanced. */
+  /** Ends a balancing round. `requestCount` is the image's value when the cluster was found to be balanced. */
   | { readonly type: 'complete-balancing'; readonly requestCount: number }
   /** Sets dynamic settings of one broker or of all, and resets others to their startup values. */
   | {
@@ -243,7 +246,7 @@ export function findBroker(image: MetadataImage, brokerId: number): BrokerImage 
   return image.brokers.get(brokerId) ?? new StratalogError('BROKER_ID_NOT_REGISTERED', text)
 }
 
-/** Replicas that a Raft group needs for a majority. */
+/** Returns the number of replicas that form a majority of a Raft group. */
 export function quorumOf(replicaCount: number): number {
   return Math.floor(replicaCount / 2) + 1
 }

@@ -82,7 +82,7 @@ test('acknowledged changes survive a power loss; changes that could not be store
   assert.deepEqual(second.controller.image.topicsByName.get('orders'), topic)
   survivor.failWrites()
   await assertRefused(
-    cluster.within(second.controller.createTopic(command('late'))),
+    cluster.runUntilSettled(second.controller.createTopic(command('late'))),
     'STORAGE_ERROR',
     /cannot be applied/,
   )
@@ -120,7 +120,7 @@ test('the queue of commands is bounded, and an overload passes', async () => {
   assert.deepEqual([...cluster.controller(1).image.topicsByName.keys()], [])
   cluster.log.holdsCommits = false
   cluster.log.commit()
-  await cluster.within(Promise.all(results))
+  await cluster.runUntilSettled(Promise.all(results))
   assert.equal(cluster.controller(1).image.topicsByName.size, names.length)
 })
 

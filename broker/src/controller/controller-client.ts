@@ -47,7 +47,7 @@ export interface RegistrationResponse {
   readonly metadataOffset: number
   /** Generation of the broker's replica of the metadata log. */
   readonly metadataGeneration: number
-  /** Whether its replicas were given a new generation, which invalidates the data on its disk. */
+  /** Whether the broker's replicas were given a new generation, which invalidates the data on its disk. */
   readonly storageLost: boolean
 }
 
@@ -118,9 +118,9 @@ export class ControllerClient {
     }
   }
 
-  /** See MetadataLog.readBack. */
+  /** Reads batches of the metadata log; see MetadataLog.readBack. */
   readBack(offset: number, maxBytes: number): Promise<LogRead> {
-    return this.#metadataLog.readBack(offset, maxBytes)
+    return this.#metadataLog.readRaw(offset, maxBytes)
   }
 
   /** Calls `listener` after each change, before its command completes. Returns the unsubscribe function. */
@@ -166,7 +166,7 @@ export class ControllerClient {
   async createTopic(command: CreateTopicCommand, validateOnly = false, commandId = ''): Promise<TopicImage> {
     const configs = Object.fromEntries(command.configs)
     const response = await this.#execute({ type: 'create-topic', ...command, configs }, validateOnly, commandId)
-    return this.#topic(response, command.name)
+    return this.#topicFromResponse(response, command.name)
   }
 
   /**
@@ -177,7 +177,7 @@ export class ControllerClient {
    * Errors: INVALID_PARTITIONS; INVALID_REPLICATION_FACTOR while no broker accepts replicas.
    */
   async ensureOffsetsTopic(partitionCount: number): Promise<TopicImage> {
-    return this.#topic(await this.#execute({ type: 'ensure-offsets-topic', partitionCount }), OFFSETS_TOPIC)
+    return this.#topicFromResponse(await this.#execute({ type: 'ensure-offsets-topic', partitionCount }), OFFSETS_TOPIC)
   }
 
   /**
@@ -185,7 +185,7 @@ export class ControllerClient {
    * Errors: INVALID_REPLICATION_FACTOR; INVALID_REQUEST below the required feature level.
    */
   async ensureTransactionsTopic(): Promise<TopicImage> {
-    return this.#topic(await this.#execute({ type: 'ensure-transactions-topic' }), TRANSACTIONS_TOPIC)
+    return this.#topicFromResponse(await this.#execute({ type: 'ensure-transactions-topic' }), TRANSACTIONS_TOPIC)
   }
 
   /**
@@ -207,7 +207,7 @@ export class ControllerClient {
     const { name, unset } = command
     const set = Object.fromEntries(command.set)
     const response = await this.#execute({ type: 'alter-topic-config', name, set, unset }, validateOnly, commandId)
-    return this.#topic(response, name)
+    return this.#topicFromResponse(response, name)
   }
 
   /**
@@ -226,7 +226,7 @@ export class ControllerClient {
   ): Promise<TopicImage> {
     const command = { type: 'add-partitions', name, partitionCount, assignments } as const
     const response = await this.#execute(command, validateOnly, commandId)
-    return this.#topic(response, name)
+    return this.#topicFromResponse(response, name)
   }
 
   /** Returns a new, unique producer id at epoch 0. */
@@ -283,7 +283,10 @@ export class ControllerClient {
     await this.#execute({ type: 'decommission-broker', brokerId, decommissioning }, validateOnly, commandId)
   }
 
-  /** Continues to empty a broker; removes it once nothing is left on it. Errors: BROKER_ID_NOT_REGISTERED, INVALID_REQUEST. */
+  /**
+   * Continues to move replicas off a decommissioning broker, and removes the broker once it has none.
+   * Errors: BROKER_ID_NOT_REGISTERED, INVALID_REQUEST.
+   */
   async maybeRemoveBroker(brokerId: number): Promise<{ readonly removed: boolean; readonly remainingCount: number }> {
     const { result } = await this.#execute({ type: 'maybe-remove-broker', brokerId })
     return { removed: result['removed'] === true, remainingCount: Number(result['remainingCount']) }
@@ -366,7 +369,7 @@ export class ControllerClient {
   }
 
   /**
-   * Starts the planned moves of partitions that have not changed since.
+   * Starts the planned moves, except for partitions that have changed since the plan was made.
    * @returns how many were started.
    */
   async balancePartitions(steps: readonly PartitionStep[]): Promise<number> {
@@ -375,7 +378,7 @@ export class ControllerClient {
   }
 
   /**
-   * Ends the round, unless another was requested.
+   * Ends the balancing round, unless another round was requested in the meantime.
    * @param requestCount the image's request count at the time when the cluster was found to be balanced.
    */
   async completeBalancing(requestCount: number): Promise<void> {
@@ -399,7 +402,7 @@ export class ControllerClient {
   /**
    * Handles another broker's `controller` request, or forwards it once to the active controller.
    *
-   * Errors: those of the command; NOT_CONTROLLER if this broker is not the leader and knows none;
+   * Errors: any error of the command; NOT_CONTROLLER if this broker is not the leader and knows none;
    * INCONSISTENT_CLUSTER_ID.
    */
   async receive(request: ControllerRequest, from: PeerIdentity): Promise<ControllerResponse> {
@@ -420,7 +423,10 @@ export class ControllerClient {
     this.#activeController.close()
   }
 
-  /** @param givenId the command id of a client that may retry; otherwise empty. */
+  /**
+   * Sends a command to the active controller.
+   * @param givenId the command id of a client that may retry; empty to generate one.
+   */
   async #execute(command: Command, validateOnly = false, givenId = ''): Promise<ControllerResponse> {
     const user = this.#user
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
@@ -433,7 +439,7 @@ export class ControllerClient {
   }
 
   /** Returns the current state of the response's topic or, with `validateOnly`, the state that it would have. */
-  #topic({ result, topic }: ControllerResponse, name: string): TopicImage {
+  #topicFromResponse({ result, topic }: ControllerResponse, name: string): TopicImage {
     const found = topic ?? this.image.topicsById.get(String(result['topicId'])) ?? findTopic(this.image, name)
     if (found instanceof StratalogError) throw found
     return found

@@ -36,7 +36,7 @@ export function decideEnsureTransactionsTopic(
   return ensureTopic(image, { name: TRANSACTIONS_TOPIC, partitionCount, configs: TRANSACTIONS_TOPIC_CONFIGS }, context)
 }
 
-/** Idempotent: writes no records if nothing is missing. Result: topicId. */
+/** Creates the topic or adds its missing replicas. Writes no records if nothing is missing. Result: topicId. */
 function ensureTopic(
   image: MetadataImage,
   { name, partitionCount, configs }: CoordinatorTopic,
@@ -61,20 +61,20 @@ function ensureTopic(
 
 /** Whether the topic has fewer replicas than `brokerCount` brokers would allow. */
 export function lacksReplicas({ partitions }: TopicImage, brokerCount: number): boolean {
-  const wanted = Math.min(OFFSETS_REPLICATION_FACTOR, brokerCount)
-  return partitions.some(({ replicas, target }) => target === null && replicas.length < wanted)
+  const replicationFactor = Math.min(OFFSETS_REPLICATION_FACTOR, brokerCount)
+  return partitions.some(({ replicas, target }) => target === null && replicas.length < replicationFactor)
 }
 
-/** Moves that add the missing replicas. */
+/** Returns the reassignment records that add the missing replicas. */
 function addMissingReplicas(topic: TopicImage, replicationFactor: number, placer: ReplicaPlacer): MetadataRecord[] {
   const { topicId } = topic
   placer.beginTopic(topic)
   return topic.partitions.flatMap((partition) => {
     const { replicas, target } = partition
-    const missing = replicationFactor - replicas.length
-    if (target !== null || missing <= 0) return []
+    const missingCount = replicationFactor - replicas.length
+    if (target !== null || missingCount <= 0) return []
     const present = replicas.map(({ brokerId }) => brokerId)
-    const newTarget = targetOf(partition, placer.addReplicas(present, missing))
+    const newTarget = targetOf(partition, placer.addReplicas(present, missingCount))
     if (newTarget instanceof StratalogError) return []
     return [{ type: 'partition-reassigned' as const, topicId, partition: partition.partition, target: newTarget }]
   })

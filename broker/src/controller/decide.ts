@@ -22,7 +22,7 @@ import {
 } from './broker-decisions.ts'
 import { accepted, type Command, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 import { decideEnsureOffsetsTopic, decideEnsureTransactionsTopic } from './coordinator-topics.ts'
-import { checkRecords, decideUpgradeCluster } from './feature-decisions.ts'
+import { checkRecordFeatures, decideUpgradeCluster } from './feature-decisions.ts'
 import { decideCancelMove, decideCompleteReassignment, decideRenewReplica } from './move-decisions.ts'
 import { decideChangeSecurity } from './security-decisions.ts'
 import { decideChangeBrokerSettings } from './settings-decisions.ts'
@@ -46,7 +46,7 @@ export function decideOnce(
   const decision = decide(image, command as never, context)
   if (decision instanceof StratalogError || decision.records.length === 0) return decision
   const { records, result } = decision
-  const featureError = checkRecords(image, records)
+  const featureError = checkRecordFeatures(image, records)
   if (featureError !== null) return featureError
   return accepted([...records, { type: 'command-executed', commandId, result }], result)
 }

@@ -7,7 +7,7 @@ import { EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { checkFirstReleaseReads } from '../testing/first-release-schema.ts'
 import type { Accepted, Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
-import { checkRecords, FOUNDING_WAIT_MS, foundingLevel } from './feature-decisions.ts'
+import { checkRecordFeatures, FOUNDING_WAIT_MS, foundingLevel } from './feature-decisions.ts'
 
 /** Brokers of several releases, with the feature level that each live one supports, by id. */
 class Brokers {
@@ -153,17 +153,17 @@ test('a cluster begins at the highest level that all its controllers know', () =
 test('records wait for the level that allows them', () => {
   const { image } = new Brokers(1)
   const raised = { type: 'feature-level-raised', featureLevel: 2 } as const
-  assert.equal(checkRecords(image, [raised]), null)
-  const early = checkRecords(image, [{ ...raised, featureLevel: 1 }])
+  assert.equal(checkRecordFeatures(image, [raised]), null)
+  const early = checkRecordFeatures(image, [{ ...raised, featureLevel: 1 }])
   assert.match(
     early!.message,
     /the metadata log needs feature level 2, and the cluster is at 1: see `stratalog cluster/,
   )
   const created = { type: 'topic-created', topicId: '0'.repeat(32), partitions: [], configs: {} } as const
-  assert.equal(checkRecords(image, [{ ...created, name: '__consumer_offsets' }]), null)
+  assert.equal(checkRecordFeatures(image, [{ ...created, name: '__consumer_offsets' }]), null)
   const heartbeats = { ...created, name: '__debezium-heartbeat.a' }
-  assert.match(checkRecords(image, [heartbeats])!.message, /names begin with __ needs feature level 2/)
-  assert.equal(checkRecords(image, [raised, heartbeats]), null)
+  assert.match(checkRecordFeatures(image, [heartbeats])!.message, /names begin with __ needs feature level 2/)
+  assert.equal(checkRecordFeatures(image, [raised, heartbeats]), null)
 })
 
 test('names, settings and values that release 0.2.0 cannot read wait for level 3', () => {
@@ -187,8 +187,8 @@ test('names, settings and values that release 0.2.0 cannot read wait for level 3
     ofBroker('transaction.max.timeout.ms', '60000'),
     ofBroker('num.io.threads', '8'),
   ]) {
-    assert.match(checkRecords(before, [record])?.message ?? '', /needs feature level 3/, JSON.stringify(record))
-    assert.equal(checkRecords(after, [record]), null)
+    assert.match(checkRecordFeatures(before, [record])?.message ?? '', /needs feature level 3/, JSON.stringify(record))
+    assert.equal(checkRecordFeatures(after, [record]), null)
   }
   for (const record of [
     ofTopic('retention.ms', String(Number.MAX_SAFE_INTEGER)),
@@ -197,6 +197,6 @@ test('names, settings and values that release 0.2.0 cannot read wait for level 3
     ofBroker('topic.defaults.partition.count', '3'),
     ofBroker('limits.connections.max', '10'),
   ]) {
-    assert.equal(checkRecords(before, [record]), null, JSON.stringify(record))
+    assert.equal(checkRecordFeatures(before, [record]), null, JSON.stringify(record))
   }
 })

@@ -2,7 +2,7 @@
  * Decisions on the cluster's feature level: the initial level, raising it, which brokers may join, and which records
  * require it. Pure.
  *
- * Invariant: every registered broker supports the current level. Registrations and raises are decided sequentially,
+ * Invariant: every registered broker supports the current level. Registrations and upgrades are decided sequentially,
  * each on an image that contains all earlier ones, so they cannot race.
  */
 import { StratalogError } from '@stratalog/proto'
@@ -35,19 +35,21 @@ export function decideUpgradeCluster(
   if (!Number.isSafeInteger(requested) || requested < 0 || requested > FEATURE_LEVEL_MAX) {
     return featureUpdateError(`feature level is ${requested}; the active controller supports 1 to ${FEATURE_LEVEL_MAX}`)
   }
-  const known = supportedLevels(image, context)
-  const highest = Math.min(FEATURE_LEVEL_MAX, ...[...known.values()].filter((level) => level !== null))
+  const levelByBroker = supportedLevels(image, context)
+  const highest = Math.min(FEATURE_LEVEL_MAX, ...[...levelByBroker.values()].filter((level) => level !== null))
   const featureLevel = requested === 0 ? Math.max(highest, previousFeatureLevel) : requested
   if (featureLevel < previousFeatureLevel) {
     return featureUpdateError(`the cluster is at feature level ${previousFeatureLevel}; a level is never lowered`)
   }
   const result = { featureLevel, previousFeatureLevel }
   if (featureLevel === previousFeatureLevel) return accepted([], result)
-  const behind = [...known].filter(([, level]) => level === null || level < featureLevel)
-  if (behind.length > 0) {
-    const named = behind.slice(0, LISTED_COUNT_MAX).map(([id, level]) => blockingReason(image, id, level, featureLevel))
-    const more = behind.length > named.length ? `; and ${behind.length - named.length} more` : ''
-    return featureUpdateError(`feature level ${featureLevel} cannot be enabled yet: ${named.join('; ')}${more}`)
+  const blockingBrokers = [...levelByBroker].filter(([, level]) => level === null || level < featureLevel)
+  if (blockingBrokers.length > 0) {
+    const reasons = blockingBrokers
+      .slice(0, LISTED_COUNT_MAX)
+      .map(([id, level]) => blockingReason(image, id, level, featureLevel))
+    const more = blockingBrokers.length > reasons.length ? `; and ${blockingBrokers.length - reasons.length} more` : ''
+    return featureUpdateError(`feature level ${featureLevel} cannot be enabled yet: ${reasons.join('; ')}${more}`)
   }
   return accepted([{ type: 'feature-level-raised', featureLevel }], result)
 }
@@ -68,10 +70,15 @@ function supportedLevels(image: MetadataImage, context: DecisionContext): Map<nu
   )
 }
 
-function blockingReason(image: MetadataImage, brokerId: number, known: number | null, featureLevel: number): string {
+function blockingReason(
+  image: MetadataImage,
+  brokerId: number,
+  supportedLevel: number | null,
+  featureLevel: number,
+): string {
   if (!image.brokers.has(brokerId)) return `broker ${brokerId}, a controller, has never been up: start it`
-  if (known === null) return `broker ${brokerId} is not up: start it, or decommission it`
-  return `broker ${brokerId} supports levels up to ${known}: install ${releaseFor(featureLevel)} on it`
+  if (supportedLevel === null) return `broker ${brokerId} is not up: start it, or decommission it`
+  return `broker ${brokerId} supports levels up to ${supportedLevel}: install ${releaseFor(featureLevel)} on it`
 }
 
 /** Returns an error if a joining broker does not support the cluster's feature level; otherwise null. */
@@ -90,14 +97,18 @@ export const FOUNDING_WAIT_MS = 5000
  * {@link FOUNDING_WAIT_MS} may run any release, so the cluster then starts at the lowest sufficient level and can be
  * upgraded later.
  *
- * @param known the level that each controller supports; null if it is down.
+ * @param controllerLevels the level that each controller supports; null if it is down.
  * @param waitedMs time since the first attempt to bootstrap the cluster.
  * @param neededLevel the level that this broker's settings require.
  * @returns null to keep waiting.
  */
-export function foundingLevel(known: readonly (number | null)[], waitedMs: number, neededLevel = 1): number | null {
-  const levels = known.filter((level) => level !== null)
-  if (levels.length === known.length) return Math.min(FEATURE_LEVEL_MAX, ...levels)
+export function foundingLevel(
+  controllerLevels: readonly (number | null)[],
+  waitedMs: number,
+  neededLevel = 1,
+): number | null {
+  const levels = controllerLevels.filter((level) => level !== null)
+  if (levels.length === controllerLevels.length) return Math.min(FEATURE_LEVEL_MAX, ...levels)
   return waitedMs < FOUNDING_WAIT_MS ? null : Math.min(neededLevel, ...levels)
 }
 
@@ -105,7 +116,7 @@ export function foundingLevel(known: readonly (number | null)[], waitedMs: numbe
  * Returns an error if a record needs a higher feature level; otherwise null. If a record changes the level, the new
  * level applies from that record on.
  */
-export function checkRecords(image: MetadataImage, records: readonly MetadataRecord[]): StratalogError | null {
+export function checkRecordFeatures(image: MetadataImage, records: readonly MetadataRecord[]): StratalogError | null {
   let { featureLevel } = image
   const gate = featureGate(() => featureLevel)
   for (const record of records) {

@@ -44,15 +44,15 @@ test('a command is retried after a lost response, and takes effect once', async 
   const cluster = await ControllerCluster.bootstrapped([1, 2])
   let losses = 3
   cluster.fault = () => (losses-- > 0 ? 'answer-lost' : null)
-  const created = await cluster.within(cluster.controller(2).createTopic(topic('a')))
+  const created = await cluster.runUntilSettled(cluster.controller(2).createTopic(topic('a')))
   assert.equal(cluster.controller(1).image.topicsByName.get('a')?.topicId, created.topicId)
   losses = 2
-  await cluster.within(cluster.controller(2).deleteTopic('a'))
+  await cluster.runUntilSettled(cluster.controller(2).deleteTopic('a'))
   losses = 2
-  const { storageLost } = await cluster.within(cluster.register(2, { runs: ['run-2', 'second'] }))
+  const { storageLost } = await cluster.runUntilSettled(cluster.register(2, { runs: ['run-2', 'second'] }))
   assert.equal(storageLost, false)
   losses = 1
-  const first = await cluster.within(cluster.controller(2).allocateProducerId())
+  const first = await cluster.runUntilSettled(cluster.controller(2).allocateProducerId())
   const second = await cluster.controller(2).allocateProducerId()
   assert.equal(second.producerId, first.producerId + 1)
   assert.equal(cluster.controller(1).image.nextProducerId, 1000)
@@ -64,16 +64,16 @@ test('without a leader a command waits for one, up to its deadline', async () =>
   const waiting = cluster.controller(2).createTopic(topic('a'))
   await cluster.clock.advance(5000)
   cluster.log.elect(3)
-  await cluster.within(waiting)
+  await cluster.runUntilSettled(waiting)
   assert.equal(cluster.controller(3).image.topicsByName.has('a'), true)
   cluster.log.depose()
-  await assert.rejects(cluster.within(cluster.controller(2).createTopic(topic('b'))), (error) =>
+  await assert.rejects(cluster.runUntilSettled(cluster.controller(2).createTopic(topic('b'))), (error) =>
     isStratalogError(error, 'NOT_CONTROLLER'),
   )
   const startedMs = cluster.clock.nowMs()
   cluster.log.elect(1)
   cluster.fault = () => 'lost'
-  await assert.rejects(cluster.within(cluster.controller(2).createTopic(topic('b'))), (error) =>
+  await assert.rejects(cluster.runUntilSettled(cluster.controller(2).createTopic(topic('b'))), (error) =>
     isStratalogError(error, 'BROKER_NOT_AVAILABLE'),
   )
   assert.ok(cluster.clock.nowMs() - startedMs <= 15_100)
@@ -88,7 +88,7 @@ test('a command in flight during a leader change takes effect once or not at all
       await settled()
       cluster.log.elect(2, uncommitted)
       cluster.log.holdsCommits = false
-      const created = await cluster.within(waiting)
+      const created = await cluster.runUntilSettled(waiting)
       assert.equal(cluster.controller(3).image.topicsByName.get('a')?.topicId, created.topicId)
       assert.equal(cluster.controller(3).image.commands.size, 5)
     }
@@ -104,7 +104,7 @@ test('a new leader decides only once it has applied all that was committed befor
   refused.catch(() => undefined)
   await cluster.clock.advance(1000)
   cluster.node(2).log.setBehind(false)
-  await assert.rejects(cluster.within(refused), (error) => isStratalogError(error, 'TOPIC_ALREADY_EXISTS'))
+  await assert.rejects(cluster.runUntilSettled(refused), (error) => isStratalogError(error, 'TOPIC_ALREADY_EXISTS'))
 })
 
 test('no decision is made while the outcome of a batch is unknown', async () => {
@@ -115,7 +115,7 @@ test('no decision is made while the outcome of a batch is unknown', async () => 
   first.catch(() => undefined)
   second.catch(() => undefined)
   const batches = cluster.log.batches.length
-  await assert.rejects(cluster.within(first), (error) => isStratalogError(error, 'REQUEST_TIMED_OUT'))
+  await assert.rejects(cluster.runUntilSettled(first), (error) => isStratalogError(error, 'REQUEST_TIMED_OUT'))
   assert.equal(cluster.log.batches.length, batches)
   cluster.log.holdsCommits = false
   cluster.log.commit()
@@ -157,7 +157,7 @@ test('a controller whose log is shorter than its image stops its broker', async 
   const node = await empty.start(1, disk.crash())
   empty.log.elect(1)
   const refused = node.controller.createTopic(topic('a'))
-  await assert.rejects(empty.within(refused))
+  await assert.rejects(empty.runUntilSettled(refused))
   assert.match(String(node.failures[0]), /known up to offset \d+, but the log of its leader ends at 0/)
 })
 
@@ -256,7 +256,7 @@ test('property: under lost requests, lost responses and leader changes, every co
           if (event === 1) cluster.log.elect((i % 3) + 1, 'lost')
           return cluster.controller(brokerId).createTopic(topic(`topic-${name}`))
         })
-        const results = await cluster.within(Promise.allSettled(outcomes))
+        const results = await cluster.runUntilSettled(Promise.allSettled(outcomes))
         await settled()
         assert.equal(new Set(created).size, created.length, 'no topic is created twice')
         for (const [i, result] of results.entries()) {

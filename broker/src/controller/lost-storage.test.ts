@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { StratalogError } from '@stratalog/proto'
 import { type BrokerImage, EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
 import { newPartition } from '../metadata/metadata-records.ts'
-import { checkLostStorage, lacksStorage, RefusedBrokers } from './lost-storage.ts'
+import { checkLostStorage, lacksStorage, RejectedBrokers } from './lost-storage.ts'
 
 /** The broker that has lost its disk. */
 const LOST = 1
@@ -104,10 +104,10 @@ test('a refused broker is known as such until it is registered, whichever contro
   const image = imageOf({ replicas: [1] })
   const known = image.brokers.get(LOST)!
   const command = { type: 'register-broker', registration } as const
-  const refused = new RefusedBrokers()
-  refused.decided(command, check({ replicas: [1] })!, image)
+  const refused = new RejectedBrokers()
+  refused.recordDecision(command, check({ replicas: [1] })!, image)
   assert.deepEqual([refused.has(known), refused.has(image.brokers.get(2)!)], [true, false])
   assert.equal(refused.has({ ...known, run: 'later' }), false, 'another leader has taken it in')
-  refused.decided(command, { records: [], result: {} }, image)
+  refused.recordDecision(command, { records: [], result: {} }, image)
   assert.equal(refused.has(known), false)
 })

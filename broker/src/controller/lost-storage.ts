@@ -7,10 +7,10 @@
  * other brokers would thereby be lost, although its records still exist.
  *
  * ```
- *  the partition                                               the broker
- *  has a leader, and a majority without this broker            is registered
- *  has no leader, and a majority has kept its storage          retries until they are up and have a leader
- *  has no leader, and no majority has kept its storage         is rejected: an operator must restore a disk
+ *  state of a partition of the broker                     outcome of the registration
+ *  a leader and a majority, not counting this broker      accepted
+ *  no leader, but a majority has kept its storage         retried until that majority is up and has a leader
+ *  no leader, and no majority has kept its storage        rejected: an operator must restore a disk
  * ```
  * Invariant: brokers that have lost their storage do not wait for one another.
  */
@@ -39,6 +39,8 @@ interface AffectedPartitions {
 }
 
 /**
+ * Checks the registration of a broker that has lost its storage.
+ *
  * @returns null if every partition can be rebuilt from the other brokers; QUORUM_WOULD_BE_LOST if a partition can never
  * be rebuilt; NOT_ENOUGH_REPLICAS, which the broker retries, while a partition has no leader.
  */
@@ -49,17 +51,17 @@ export function checkLostStorage(
   context: Pick<DecisionContext, 'hasLeader' | 'isBrokerUp' | 'comesWithoutStorage'>,
 ): StratalogError | null {
   const { brokerId } = known
-  const findings: AffectedPartitions = { waiting: [], lost: [], down: new Set(), emptied: new Set() }
+  const affected: AffectedPartitions = { waiting: [], lost: [], down: new Set(), emptied: new Set() }
   for (const { name, topicId, partitions } of image.topicsById.values()) {
     for (const partition of partitions) {
       if (replicaOfPartition(partition, brokerId) === undefined) continue
       if (context.hasLeader(topicId, partition.partition, brokerId)) continue
-      classifyPartition(findings, `${name}-${partition.partition}`, partition, image, known, context)
+      classifyPartition(affected, `${name}-${partition.partition}`, partition, image, known, context)
     }
   }
-  const what = `broker ${brokerId} started with ${describeDirectory(known, registration)}`
-  if (findings.lost.length > 0) return quorumLostError(what, findings)
-  return findings.waiting.length > 0 ? retryLaterError(what, findings) : null
+  const situation = `broker ${brokerId} started with ${describeDirectory(known, registration)}`
+  if (affected.lost.length > 0) return quorumLostError(situation, affected)
+  return affected.waiting.length > 0 ? retryLaterError(situation, affected) : null
 }
 
 /** Whether a known broker registers without its previous data, from a different disk or an old backup. */
@@ -92,24 +94,24 @@ function classifyPartition(
   names.push(name)
 }
 
-function quorumLostError(what: string, { lost, emptied }: AffectedPartitions): StratalogError {
+function quorumLostError(situation: string, { lost, emptied }: AffectedPartitions): StratalogError {
   const alsoLost =
-    emptied.size === 0 ? '' : `, ${brokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} also lost data`
+    emptied.size === 0 ? '' : `, ${formatBrokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} also lost data`
   const text =
-    `${what}${alsoLost}, and the other brokers cannot rebuild its replicas of ${formatList(lost)}: ` +
+    `${situation}${alsoLost}, and the other brokers cannot rebuild its replicas of ${formatList(lost)}: ` +
     'mount the disk with that data and restart the broker. If that disk is permanently lost, delete these topics first, or ' +
     'start the broker under another id'
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
 
-function retryLaterError(what: string, { waiting, down }: AffectedPartitions): StratalogError {
+function retryLaterError(situation: string, { waiting, down }: AffectedPartitions): StratalogError {
   const remedy =
     down.size > 0
-      ? `start ${brokers(down)}, or mount its previous disk`
+      ? `start ${formatBrokers(down)}, or mount its previous disk`
       : 'all brokers with other replicas are up, so a leader should be elected shortly. If not, they lack data from its previous ' +
         'disk: mount that disk, or delete these topics if it is permanently lost'
   const text =
-    `${what}. Its replicas can be rebuilt once ${formatList(waiting)} ` +
+    `${situation}. Its replicas can be rebuilt once ${formatList(waiting)} ` +
     `${waiting.length === 1 ? 'has a leader' : 'have leaders'}: ${remedy}`
   return new StratalogError('NOT_ENOUGH_REPLICAS', text)
 }
@@ -120,7 +122,7 @@ function describeDirectory(known: BrokerImage, { directoryId }: BrokerRegistrati
     : `a new data folder, ${directoryId}, in place of ${known.directoryId}`
 }
 
-function brokers(ids: ReadonlySet<number>): string {
+function formatBrokers(ids: ReadonlySet<number>): string {
   const sorted = [...ids].sort((left, right) => left - right)
   return `broker${ids.size === 1 ? '' : 's'} ${formatList(sorted.map(String))}`
 }
@@ -139,12 +141,12 @@ const LOST_STORAGE_ERRORS: ReadonlySet<string> = new Set(['QUORUM_WOULD_BE_LOST'
  * The list is not persisted. A new active controller rebuilds it from the brokers that still retry. It has at most one
  * entry per registered broker.
  */
-export class RefusedBrokers {
+export class RejectedBrokers {
   /** The id of each rejected broker's last registered run, which still had its storage, by broker id. */
   readonly #lastRuns = new Map<number, string>()
 
   /** Records the outcome of a decision, if it concerned a registration. */
-  decided(command: Command, decision: Decision, image: MetadataImage): void {
+  recordDecision(command: Command, decision: Decision, image: MetadataImage): void {
     if (command.type !== 'register-broker') return
     const known = image.brokers.get(command.registration.brokerId)
     if (known === undefined) return

@@ -30,8 +30,8 @@ export function decideMovePartition(
   if (topic instanceof StratalogError) return topic
   const partition = findPartition(topic, command.partition)
   if (partition instanceof StratalogError) return partition
-  const where = { topic: topic.name, partition: partition.partition }
-  const error = checkBrokerIds(image, partition, brokerIds, where, context)
+  const topicPartition = { topic: topic.name, partition: partition.partition }
+  const error = checkBrokerIds(image, partition, brokerIds, topicPartition, context)
   if (error !== null) return error
   const target = targetOf(partition, brokerIds)
   if (target instanceof StratalogError) return target
@@ -40,9 +40,9 @@ export function decideMovePartition(
   if (partition.target !== null) {
     const brokers = partition.target.map(({ brokerId }) => brokerId).join(', ')
     const text = `partition ${topic.name}-${partition.partition} is being moved to brokers ${brokers} already`
-    return new StratalogError('REASSIGNMENT_IN_PROGRESS', text, where)
+    return new StratalogError('REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
-  return accepted([{ type: 'partition-reassigned', topicId, partition: where.partition, target }])
+  return accepted([{ type: 'partition-reassigned', topicId, partition: topicPartition.partition, target }])
 }
 
 export function decideCancelMove(image: MetadataImage, command: CommandOf<'cancel-move'>): Decision {
@@ -52,8 +52,8 @@ export function decideCancelMove(image: MetadataImage, command: CommandOf<'cance
   if (partition instanceof StratalogError) return partition
   if (partition.target === null) {
     const text = `partition ${topic.name}-${partition.partition} is not being moved`
-    const where = { topic: topic.name, partition: partition.partition }
-    return new StratalogError('NO_REASSIGNMENT_IN_PROGRESS', text, where)
+    const topicPartition = { topic: topic.name, partition: partition.partition }
+    return new StratalogError('NO_REASSIGNMENT_IN_PROGRESS', text, topicPartition)
   }
   const { topicId } = topic
   return accepted([{ type: 'reassignment-cancelled', topicId, partition: partition.partition }])
@@ -76,21 +76,21 @@ export function decideCompleteReassignment(
  */
 export function decideRenewReplica(
   image: MetadataImage,
-  { topicId, partition: number, lost }: CommandOf<'renew-replica'>,
+  { topicId, partition: partitionId, lost }: CommandOf<'renew-replica'>,
 ): Decision {
   if (topicId === METADATA_TOPIC_ID) return decideRenewMetadataReplica(image, lost)
   const topic = image.topicsById.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  const partition = findPartition(topic, number)
+  const partition = findPartition(topic, partitionId)
   if (partition instanceof StratalogError) return partition
-  const where = { topic: topic.name, partition: number }
+  const topicPartition = { topic: topic.name, partition: partitionId }
   const { brokerId } = lost
   const current = replicaOfPartition(partition, brokerId)
   if (current === undefined) {
-    const text = `broker ${brokerId} holds no replica of ${topic.name}-${number}`
-    return new StratalogError('REPLICA_NOT_AVAILABLE', text, where)
+    const text = `broker ${brokerId} holds no replica of ${topic.name}-${partitionId}`
+    return new StratalogError('REPLICA_NOT_AVAILABLE', text, topicPartition)
   }
-  return decideRenewal(current, lost, where, topicId, partition.replicas)
+  return decideRenewal(current, lost, topicPartition, topicId, partition.replicas)
 }
 
 function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Decision {
@@ -98,15 +98,18 @@ function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Deci
   const broker = findBroker(image, brokerId)
   if (broker instanceof StratalogError) return broker
   const current = { brokerId, generation: broker.metadataGeneration }
-  const where = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
-  return decideRenewal(current, lost, where, METADATA_TOPIC_ID, image.controllers)
+  const topicPartition = { topic: METADATA_TOPIC, partition: METADATA_PARTITION }
+  return decideRenewal(current, lost, topicPartition, METADATA_TOPIC_ID, image.controllers)
 }
 
-/** @param voters the current voters. The renewal is rejected if the lost replica is the only one. */
+/**
+ * Decides on giving a lost replica its next generation.
+ * @param voters the current voters. The renewal is rejected if the lost replica is the only one.
+ */
 function decideRenewal(
   current: ReplicaId,
   lost: ReplicaId,
-  where: { readonly topic: string; readonly partition: number },
+  topicPartition: { readonly topic: string; readonly partition: number },
   topicId: string,
   voters: readonly ReplicaId[],
 ): Decision {
@@ -114,12 +117,12 @@ function decideRenewal(
   if (current.generation > lost.generation) return accepted([], { generation: current.generation })
   if (current.generation < lost.generation || lost.generation >= GENERATION_MAX) {
     const text = `cannot replace generation ${lost.generation} of the replica on broker ${brokerId}; its current generation is ${current.generation}`
-    return new StratalogError('INVALID_REQUEST', text, where)
+    return new StratalogError('INVALID_REQUEST', text, topicPartition)
   }
-  const { topic, partition } = where
+  const { topic, partition } = topicPartition
   if (voters.length === 1 && voters[0]!.brokerId === brokerId) {
     const text = `the replica of ${topic}-${partition} on broker ${brokerId} is the only one: there is nothing to rebuild it from`
-    return new StratalogError('PARTITION_DAMAGED', text, where)
+    return new StratalogError('PARTITION_DAMAGED', text, topicPartition)
   }
   const generation = lost.generation + 1
   return accepted([{ type: 'replica-renewed', topicId, partition, brokerId, generation }], { generation })
@@ -144,11 +147,11 @@ export function checkBrokerIds(
   image: MetadataImage,
   partition: PartitionImage,
   brokerIds: readonly number[],
-  where: { readonly topic: string; readonly partition: number },
+  topicPartition: { readonly topic: string; readonly partition: number },
   { isBrokerUp }: DecisionContext,
 ): StratalogError | null {
-  const name = `${where.topic}-${where.partition}`
-  const invalid = (text: string) => new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, where)
+  const name = `${topicPartition.topic}-${topicPartition.partition}`
+  const invalid = (text: string) => new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, topicPartition)
   if (brokerIds.length === 0) return invalid(`${name} would have no replicas; it must have at least one`)
   for (const [i, brokerId] of brokerIds.entries()) {
     if (brokerIds.indexOf(brokerId) !== i) return invalid(`${name} would have two replicas on broker ${brokerId}`)
@@ -158,7 +161,11 @@ export function checkBrokerIds(
     if (replicaOfPartition(partition, brokerId) !== undefined) continue
     if (broker.isDrained) return invalid(`broker ${brokerId} is drained and accepts no new replicas`)
     if (!isBrokerUp(broker)) {
-      return new StratalogError('BROKER_NOT_AVAILABLE', `broker ${brokerId} is down and accepts no new replicas`, where)
+      return new StratalogError(
+        'BROKER_NOT_AVAILABLE',
+        `broker ${brokerId} is down and accepts no new replicas`,
+        topicPartition,
+      )
     }
   }
   return null

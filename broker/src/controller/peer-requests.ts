@@ -55,7 +55,7 @@ export interface ControllerResponse {
 
 const text = v.string()
 const number = v.number()
-const texts = v.record(text)
+const stringRecord = v.record(text)
 const assignments = list(list(number)).optional()
 
 export const registrationSchema: v.Type<BrokerRegistration> = v.object({
@@ -77,13 +77,13 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     name: text,
     partitionCount: number,
     replicationFactor: number,
-    configs: texts,
+    configs: stringRecord,
     assignments,
   }),
   v.object({ type: v.literal('ensure-offsets-topic'), partitionCount: number }),
   v.object({ type: v.literal('ensure-transactions-topic') }),
   v.object({ type: v.literal('delete-topic'), name: text, topicId: text.optional() }),
-  v.object({ type: v.literal('alter-topic-config'), name: text, set: texts, unset: list(text) }),
+  v.object({ type: v.literal('alter-topic-config'), name: text, set: stringRecord, unset: list(text) }),
   v.object({ type: v.literal('add-partitions'), name: text, partitionCount: number, assignments }),
   v.object({ type: v.literal('allocate-producer-ids') }),
   v.object({
@@ -112,7 +112,7 @@ const commandSchema: v.Type<RemoteCommand> = v.union(
     steps: list(v.object({ topic: text, partition: number, from: list(number), to: list(number) })),
   }),
   v.object({ type: v.literal('complete-balancing'), requestCount: number }),
-  v.object({ type: v.literal('change-broker-settings'), broker: settingsOwner, set: texts, unset: list(text) }),
+  v.object({ type: v.literal('change-broker-settings'), broker: settingsOwner, set: stringRecord, unset: list(text) }),
   v.object({ type: v.literal('barrier') }),
 )
 
@@ -141,7 +141,8 @@ export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerResponse> 
     decode: (bytes) => decodeBody(bytes, requestSchema, "the controller's request"),
   },
   response: {
-    encode: (answer) => encodeVersioned({ ...answer, topic: answer.topic === null ? null : topicRow(answer.topic) }),
+    encode: (response) =>
+      encodeVersioned({ ...response, topic: response.topic === null ? null : topicRow(response.topic) }),
     decode: (bytes) => decodeBody(bytes, responseSchema, "the controller's response"),
   },
 }
@@ -221,9 +222,9 @@ function isReadableByAllReleases(command: RemoteCommand): boolean {
   }
 }
 
-function decodeBody<Value>(bytes: Buffer, schema: v.Type<Value>, where: string): Value {
+function decodeBody<Value>(bytes: Buffer, schema: v.Type<Value>, description: string): Value {
   try {
-    return decodeVersioned(bytes, schema, where)
+    return decodeVersioned(bytes, schema, description)
   } catch (cause) {
     if (!(cause instanceof MetadataError)) throw cause
     throw new StratalogError('INVALID_REQUEST', cause.message, { cause })

@@ -68,15 +68,15 @@ export class ReplicaPlacer {
   place(replicationFactor: number): readonly number[] {
     invariant(replicationFactor >= 1 && replicationFactor <= this.candidateCount, 'there are brokers for every replica')
     const chosen: Load[] = []
-    while (chosen.length < replicationFactor) chosen.push(this.#take(chosen))
+    while (chosen.length < replicationFactor) chosen.push(this.#pickBroker(chosen))
     return this.#leaderFirst(chosen)
   }
 
   /** Returns `brokerIds` in their order, followed by up to `count` more. */
   addReplicas(brokerIds: readonly number[], count: number): readonly number[] {
-    const chosen = brokerIds.map((brokerId) => this.#load(brokerId))
+    const chosen = brokerIds.map((brokerId) => this.#loadOf(brokerId))
     const availableCount = this.#candidates.filter((load) => !chosen.includes(load)).length
-    for (let added = 0; added < Math.min(count, availableCount); added++) chosen.push(this.#take(chosen))
+    for (let added = 0; added < Math.min(count, availableCount); added++) chosen.push(this.#pickBroker(chosen))
     return chosen.map(({ brokerId }) => brokerId)
   }
 
@@ -86,25 +86,25 @@ export class ReplicaPlacer {
   }
 
   /**
-   * Returns `brokerIds` with another broker in place of `leaving`, the preferred leader first. Requires that {@link
-   * canReplace} is true.
+   * Returns `brokerIds` with another broker in place of `leaving`, the preferred leader first. Requires that
+   * {@link canReplace} is true.
    */
   replace(brokerIds: readonly number[], leaving: number): readonly number[] {
-    const others = brokerIds.filter((brokerId) => brokerId !== leaving).map((brokerId) => this.#load(brokerId))
-    const taken = this.#take(others, leaving)
+    const others = brokerIds.filter((brokerId) => brokerId !== leaving).map((brokerId) => this.#loadOf(brokerId))
+    const replacement = this.#pickBroker(others, leaving)
     const position = brokerIds.indexOf(leaving)
-    if (position > 0) return others.map(({ brokerId }) => brokerId).toSpliced(position, 0, taken.brokerId)
-    return this.#leaderFirst([...others, taken])
+    if (position > 0) return others.map(({ brokerId }) => brokerId).toSpliced(position, 0, replacement.brokerId)
+    return this.#leaderFirst([...others, replacement])
   }
 
-  /** Takes the best broker for one more replica in addition to `chosen`. */
-  #take(chosen: readonly Load[], except: number | null = null): Load {
+  /** Picks the best broker for one more replica in addition to `chosen`, and adds the replica to its load. */
+  #pickBroker(chosen: readonly Load[], except: number | null = null): Load {
     let best: Load | null = null
     let bestScore: readonly number[] = []
     for (const load of this.#candidates) {
       if (chosen.includes(load) || load.brokerId === except) continue
-      const inRack = chosen.reduce((sum, { rack }) => (rack === load.rack ? sum + 1 : sum), 0)
-      const score = [inRack, load.topicReplicaCount, load.replicaCount, load.brokerId]
+      const sameRackCount = chosen.reduce((sum, { rack }) => (rack === load.rack ? sum + 1 : sum), 0)
+      const score = [sameRackCount, load.topicReplicaCount, load.replicaCount, load.brokerId]
       if (best !== null && compare(score, bestScore) >= 0) continue
       best = load
       bestScore = score
@@ -123,7 +123,7 @@ export class ReplicaPlacer {
     return [leader, ...chosen.filter((load) => load !== leader)].map(({ brokerId }) => brokerId)
   }
 
-  #load(brokerId: number): Load {
+  #loadOf(brokerId: number): Load {
     const load = this.#loads.get(brokerId)
     invariant(load !== undefined, () => `broker ${brokerId} has a replica and does not exist`)
     return load

@@ -17,17 +17,17 @@ const ENTRIES_MAX = 100_000
 /** Decides atomically on all records. Adding the first user also creates the cluster's secret. */
 export function decideChangeSecurity(
   image: MetadataImage,
-  { records: wanted }: CommandOf<'change-security'>,
+  { records: requested }: CommandOf<'change-security'>,
   context: DecisionContext,
 ): Decision {
   const draft = new SecurityDraft(image.security)
-  const acls = new Set(wanted.some(({ type }) => type === 'acl-added') ? aclKeys(image.security) : [])
+  const acls = new Set(requested.some(({ type }) => type === 'acl-added') ? aclKeys(image.security) : [])
   const records: SecurityRecord[] = []
-  const put = (record: SecurityRecord): void => {
+  const addRecord = (record: SecurityRecord): void => {
     records.push(record)
     draft.apply(record)
   }
-  for (const record of wanted) {
+  for (const record of requested) {
     if (!wouldChange(draft.image, record)) continue
     if (record.type === 'acl-added') {
       if (acls.has(aclKey(record))) continue
@@ -35,13 +35,13 @@ export function decideChangeSecurity(
     }
     if (record.type === 'acl-removed') acls.delete(aclKey(draft.image.acls.get(record.id)!))
     if (record.type === 'credential-set' && draft.image.secret === null) {
-      put({ type: 'secret-made', secret: context.newTopicId() + context.newTopicId() })
+      addRecord({ type: 'secret-made', secret: context.newTopicId() + context.newTopicId() })
     }
-    put(record)
+    addRecord(record)
   }
-  for (const [what, { size }] of Object.entries({ ...draft.image, secret: new Map() })) {
+  for (const [kind, { size }] of Object.entries({ ...draft.image, secret: new Map() })) {
     if (size <= ENTRIES_MAX) continue
-    return new StratalogError('INVALID_REQUEST', `the cluster would have ${size} ${what}; the limit is ${ENTRIES_MAX}`)
+    return new StratalogError('INVALID_REQUEST', `the cluster would have ${size} ${kind}; the limit is ${ENTRIES_MAX}`)
   }
   return accepted(records)
 }

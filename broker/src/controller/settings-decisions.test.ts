@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { REVOKED_CERTIFICATES } from '../config/revoked-certificates.ts'
 import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
-import { checkRecords } from './feature-decisions.ts'
+import { checkRecordFeatures } from './feature-decisions.ts'
 import { decideChangeBrokerSettings } from './settings-decisions.ts'
 
 function decide(present: string, text: string) {
@@ -21,10 +21,10 @@ test('a revocation waits for feature level 3, because older brokers would ignore
   const decision = decide('serial:1', '+serial:2')
   assert.ok(!(decision instanceof StratalogError))
   assert.match(
-    checkRecords({ ...EMPTY_IMAGE, featureLevel: 2 }, decision.records)?.message ?? '',
+    checkRecordFeatures({ ...EMPTY_IMAGE, featureLevel: 2 }, decision.records)?.message ?? '',
     /needs feature level 3/,
   )
-  assert.equal(checkRecords({ ...EMPTY_IMAGE, featureLevel: 3 }, decision.records), null)
+  assert.equal(checkRecordFeatures({ ...EMPTY_IMAGE, featureLevel: 3 }, decision.records), null)
 })
 
 test('the list of revocations cannot grow beyond its limit', () => {

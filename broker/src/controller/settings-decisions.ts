@@ -16,19 +16,21 @@ const SETTING_COUNT_MAX = 1000
 /** Decides on changing the dynamic settings of one broker or of all. Skips changes that have no effect. */
 export function decideChangeBrokerSettings(
   image: MetadataImage,
-  { broker, ...wanted }: CommandOf<'change-broker-settings'>,
+  { broker, ...requested }: CommandOf<'change-broker-settings'>,
 ): Decision {
   const found = broker === 'all' ? null : findBroker(image, broker)
   if (found instanceof StratalogError) return found
-  const checked = checkedChange(wanted)
+  const checked = checkedChange(requested)
   if (checked instanceof StratalogError) return checked
-  const present = image.brokerSettings.get(broker)
-  const change = withRevocationsApplied(checked, broker, present?.get(REVOKED_CERTIFICATES) ?? '')
+  const currentSettings = image.brokerSettings.get(broker)
+  const change = withRevocationsApplied(checked, broker, currentSettings?.get(REVOKED_CERTIFICATES) ?? '')
   if (change instanceof StratalogError) return change
-  const set = Object.fromEntries(Object.entries(change.set).filter(([name, value]) => present?.get(name) !== value))
-  const unset = change.unset.filter((name) => present?.has(name))
+  const set = Object.fromEntries(
+    Object.entries(change.set).filter(([name, value]) => currentSettings?.get(name) !== value),
+  )
+  const unset = change.unset.filter((name) => currentSettings?.has(name))
   if (Object.keys(set).length === 0 && unset.length === 0) return accepted([])
-  const next = new Map([...(present ?? []), ...Object.entries(set)].filter(([name]) => !unset.includes(name)))
+  const next = new Map([...(currentSettings ?? []), ...Object.entries(set)].filter(([name]) => !unset.includes(name)))
   if (next.size > SETTING_COUNT_MAX) {
     return new StratalogError('INVALID_CONFIG', `${next.size} settings would be set; the limit is ${SETTING_COUNT_MAX}`)
   }
@@ -40,7 +42,7 @@ export function decideChangeBrokerSettings(
 function withRevocationsApplied(
   change: SettingsChange,
   broker: number | 'all',
-  present: string,
+  currentList: string,
 ): SettingsChange | StratalogError {
   const { [REVOKED_CERTIFICATES]: text, ...others } = change.set
   if (text === undefined) return change
@@ -49,7 +51,7 @@ function withRevocationsApplied(
       metadata: { key: REVOKED_CERTIFICATES },
     })
   if (broker !== 'all') return invalid('can only be set for all brokers together')
-  const list = applyRevocationText(present, text)
+  const list = applyRevocationText(currentList, text)
   if (list.length > REVOKED_CHARS_MAX) {
     const problem = `would have ${list.length} characters; the limit is ${REVOKED_CHARS_MAX}`
     return invalid(`${problem}. Remove the entries of expired certificates`)

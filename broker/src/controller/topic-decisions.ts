@@ -35,8 +35,8 @@ export function decideCreateTopic(
     checkConflicts(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkPartitionCount(name, partitionCount)
   if (error !== null) return error
-  const wanted = { name, from: 0, to: partitionCount, replicationFactor, assignments }
-  const partitions = newPartitions(image, wanted, ReplicaPlacer.onLiveBrokers(image, context), context)
+  const spec = { name, from: 0, to: partitionCount, replicationFactor, assignments }
+  const partitions = newPartitions(image, spec, ReplicaPlacer.onLiveBrokers(image, context), context)
   if (partitions instanceof StratalogError) return partitions
   const topicId = context.newTopicId()
   return accepted([{ type: 'topic-created', name, topicId, partitions, configs }], { topicId })
@@ -56,7 +56,7 @@ export function decideDeleteTopic(
   return accepted([{ type: 'topic-deleted', topicId }], { topicId })
 }
 
-/** Writes no records if nothing would change. Result: topicId. */
+/** Decides on changing a topic's configs. Writes no records if nothing would change. Result: topicId. */
 export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<'alter-topic-config'>): Decision {
   const { name, set, unset } = command
   const topic = findTopic(image, name)
@@ -75,7 +75,7 @@ export function decideAlterTopicConfig(image: MetadataImage, command: CommandOf<
   return accepted([record], { topicId })
 }
 
-/** New partitions get as many replicas as partition 0. Result: topicId. */
+/** Decides on adding partitions, which get as many replicas as partition 0. Result: topicId. */
 export function decideAddPartitions(
   image: MetadataImage,
   { name, partitionCount, assignments }: CommandOf<'add-partitions'>,
@@ -93,8 +93,8 @@ export function decideAddPartitions(
   const replicationFactor = (first!.target ?? first!.replicas).length
   const placer = ReplicaPlacer.onLiveBrokers(image, context)
   placer.beginTopic(topic)
-  const wanted = { name, from: current, to: partitionCount, replicationFactor, assignments }
-  const partitions = newPartitions(image, wanted, placer, context)
+  const spec = { name, from: current, to: partitionCount, replicationFactor, assignments }
+  const partitions = newPartitions(image, spec, placer, context)
   if (partitions instanceof StratalogError) return partitions
   const { topicId } = topic
   return accepted([{ type: 'partitions-added', topicId, partitions }], { topicId })
@@ -108,7 +108,7 @@ export function decideAllocateProducerIds(image: MetadataImage): Decision {
   return accepted([record], { firstProducerId, endProducerId })
 }
 
-interface WantedPartitions {
+interface NewPartitionsSpec {
   /** The topic's name. */
   readonly name: string
   /** Partitions [from, to). */
@@ -121,20 +121,20 @@ interface WantedPartitions {
 /** Places new partitions by the client's assignments or, without any, by the placer. */
 function newPartitions(
   image: MetadataImage,
-  wanted: WantedPartitions,
+  spec: NewPartitionsSpec,
   placer: ReplicaPlacer,
   context: DecisionContext,
 ): PartitionRecord[] | StratalogError {
-  const { name, from, to, replicationFactor, assignments } = wanted
+  const { name, from, to, replicationFactor, assignments } = spec
   if (assignments !== undefined) {
-    const error = checkAssignments(image, wanted, assignments, context)
+    const error = checkAssignments(image, spec, assignments, context)
     return error ?? assignments.map((brokerIds, i) => newPartition(from + i, brokerIds))
   }
   const error = checkReplicationFactor(image, name, replicationFactor, placer.candidateCount)
   return error ?? placedPartitions(from, to, replicationFactor, placer)
 }
 
-/** Partitions [from, to) of a topic. */
+/** Creates the records of partitions [from, to) of a topic, on brokers that the placer chooses. */
 export function placedPartitions(
   from: number,
   to: number,
@@ -166,7 +166,7 @@ function invalidPartitions(name: string, message: string): StratalogError {
 
 function checkAssignments(
   image: MetadataImage,
-  { name, from, to, replicationFactor }: WantedPartitions,
+  { name, from, to, replicationFactor }: NewPartitionsSpec,
   assignments: Assignments,
   context: DecisionContext,
 ): StratalogError | null {
@@ -192,8 +192,11 @@ function checkReplicationFactor(
   brokerCount: number,
 ): StratalogError | null {
   if (Number.isInteger(factor) && factor >= 1 && factor <= brokerCount) return null
-  const rest = image.brokers.size - brokerCount
-  const others = rest === 0 ? '' : ` that accept replicas (${rest} more are down, drained or being decommissioned)`
+  const unavailableCount = image.brokers.size - brokerCount
+  const others =
+    unavailableCount === 0
+      ? ''
+      : ` that accept replicas (${unavailableCount} more are down, drained or being decommissioned)`
   const text = `replication factor is ${factor}; it must be 1 to ${brokerCount}, the number of brokers${others}`
   return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: name })
 }

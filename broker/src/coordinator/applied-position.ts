@@ -18,8 +18,8 @@ export interface AppliedPosition {
   readonly neededFrom: number
 }
 
-/** The position before any record is applied. */
-export function appliedFrom(logStartOffset: number): AppliedPosition {
+/** Returns the position before any record is applied. */
+export function initialAppliedPosition(logStartOffset: number): AppliedPosition {
   return { foldedEnd: logStartOffset, bytesSinceCheckpoint: 0, begun: null, neededFrom: logStartOffset }
 }
 

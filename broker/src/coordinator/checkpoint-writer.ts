@@ -8,7 +8,7 @@
  * Delayed jobs are not in memory, so they are read from the store. A job that has changed since the checkpoint began is
  * skipped, because its latest record already follows the begin mark.
  *
- * Owner: the shard's leader, for one term. A checkpoint interrupted by the end of the term is ignored.
+ * The partition's leader has one instance per term. A checkpoint interrupted by the end of the term is ignored.
  */
 
 import type { ReplicatedLog } from '../replication/replicated-log.ts'
@@ -40,7 +40,10 @@ const JOB_OVERHEAD_BYTES = 100
 
 export class CheckpointWriter {
   readonly #options: CheckpointWriterOptions
-  /** The end offset of the last checkpoint; null during a write. The next one waits until this offset is applied. */
+  /**
+   * The end offset of the last checkpoint; null while one is being written. The next checkpoint waits until this offset
+   * is applied.
+   */
   #writtenEnd: number | null = 0
   #lastId = 0
   /** The delayed jobs that changed since the current checkpoint began; null while none is being written. */
@@ -68,10 +71,10 @@ export class CheckpointWriter {
     return true
   }
 
-  /** Must be called with every record as it is appended. */
+  /** Tracks which delayed jobs change during a checkpoint. Must be called with every record as it is appended. */
   appended(records: readonly CoordinatorRecord[]): void {
     if (this.#changedJobs === null) return
-    for (const record of records) if (isDelayed(record)) this.#changedJobs.add(nameOf(record))
+    for (const record of records) if (isDelayed(record)) this.#changedJobs.add(changeKeyOf(record))
   }
 
   async #write(): Promise<void> {
@@ -91,7 +94,7 @@ export class CheckpointWriter {
     const jobs = { pending: [] as DelayedRecord[], bytes: 0 }
     // Jobs may have changed while earlier chunks were being committed or read.
     const takeUnchanged = (): DelayedRecord[] => {
-      return jobs.pending.splice(0).filter((record) => !this.#changedJobs!.has(nameOf(record)))
+      return jobs.pending.splice(0).filter((record) => !this.#changedJobs!.has(changeKeyOf(record)))
     }
     for await (const record of store.delayed()) {
       jobs.pending.push(record)
@@ -109,6 +112,6 @@ function isDelayed(record: CoordinatorRecord): record is DelayedRecord {
   return record.type === 'delayed-job' || record.type === 'job-dispatch'
 }
 
-function nameOf(record: DelayedRecord): string {
+function changeKeyOf(record: DelayedRecord): string {
   return record.type === 'delayed-job' ? `${record.groupId}/${record.jobId}` : record.groupId
 }

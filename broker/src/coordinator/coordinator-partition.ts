@@ -114,7 +114,7 @@ export class CoordinatorPartition<Active extends TermCoordinator> {
     return this.#state.kind === 'leading' ? this.#state.active : null
   }
 
-  /** Must be called whenever leadership may have changed. */
+  /** Steps down or starts a load, to match the log's leadership. Must be called whenever that may have changed. */
   protected checkLeadership(): void {
     const { log } = this.#options
     const state = this.#state
@@ -170,7 +170,7 @@ export class CoordinatorPartition<Active extends TermCoordinator> {
     loading.cleanUp = this.#loader({ epoch, isFirst: !this.#hasLed, isCurrent, complete })
   }
 
-  /** @param error fails the requests that are still pending in the previous state. */
+  /** Enters `state`, and fails the requests that are still pending in the previous state with `error`. */
   #become(state: State<Active>, error: StratalogError): void {
     const previous = this.#state
     this.#state = state

@@ -14,7 +14,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
-import type { GroupCoordinator, Hosting } from './group-host/group-coordinator.ts'
+import type { GroupCoordinator, HostedReplicas } from './group-host/group-coordinator.ts'
 import { TopicCatalogBuilder } from './topic-catalog-builder.ts'
 import type { TransactionCoordinator } from './transaction-host/transaction-coordinator.ts'
 
@@ -62,7 +62,7 @@ export class CoordinatorTopicsWatcher {
     const { image } = controller
     if (image !== this.#image) {
       this.#image = image
-      groups.topicsChanged(this.#catalog.of(image))
+      groups.topicsChanged(this.#catalog.build(image))
     }
     const offsetsTopic = image.topicsByName.get(OFFSETS_TOPIC)
     if (offsetsTopic !== undefined) void groups.host(this.#hostingOf(offsetsTopic))
@@ -71,7 +71,7 @@ export class CoordinatorTopicsWatcher {
     this.#requestReplicas()
   }
 
-  #hostingOf({ name, topicId, partitions }: TopicImage): Hosting {
+  #hostingOf({ name, topicId, partitions }: TopicImage): HostedReplicas {
     const { brokerId, registry } = this.#options
     const open = new Map<number, Partition>()
     const assigned = new Set<number>()

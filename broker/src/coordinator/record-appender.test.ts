@@ -36,7 +36,7 @@ function start() {
 
 test('gathered records form one batch with one commit', async () => {
   const { appender, takeCounts, append, commitAfter } = start()
-  const flush = appender.gather()
+  const flush = appender.deferFlush()
   const waiting = append(6)
   assert.deepEqual(takeCounts(), [])
   flush()

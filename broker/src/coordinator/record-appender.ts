@@ -39,8 +39,8 @@ export class RecordAppender<Record> {
   readonly #clock: Clock
   readonly #onFailed: (error: StratalogError) => void
   readonly #inFlight = new Set<OpenBatch>()
-  #open: OpenBatch | null = null
-  #isGathering = false
+  #openBatch: OpenBatch | null = null
+  #isFlushDeferred = false
   /** The number of requests that the next batch waits for, until {@link #dueMs}. */
   #expectedCount = 1
   /** The time after which the open batch stops waiting for more requests. */
@@ -64,7 +64,7 @@ export class RecordAppender<Record> {
   }
 
   get pendingBytes(): number {
-    return this.#pendingBytes + (this.#open?.builder.sizeBytes ?? 0)
+    return this.#pendingBytes + (this.#openBatch?.builder.sizeBytes ?? 0)
   }
 
   /**
@@ -78,21 +78,21 @@ export class RecordAppender<Record> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
     const encoded = records.map((record) => this.#encode(record))
     const sizeBytes = encoded.reduce((sum, { key, value }) => sum + estimateRecordBytes(key, value), 0)
-    if (this.#open !== null && this.#open.builder.sizeBytes + sizeBytes > BATCH_BYTES_MAX) this.#flush()
+    if (this.#openBatch !== null && this.#openBatch.builder.sizeBytes + sizeBytes > BATCH_BYTES_MAX) this.#flush()
     const bytesMax = isIndivisible && sizeBytes <= INDIVISIBLE_BYTES_MAX ? Number.POSITIVE_INFINITY : BATCH_BYTES_MAX
     for (const record of encoded) this.#add(record, bytesMax)
     if (this.#failure !== null) return Promise.reject(this.#failure)
-    const commit = this.#open?.commit ?? this.#lastCommit
-    if (records.length > 0 && !this.#isGathering) this.#onRequest()
+    const commit = this.#openBatch?.commit ?? this.#lastCommit
+    if (records.length > 0 && !this.#isFlushDeferred) this.#onRequest()
     return commit
   }
 
   /** Groups the records appended until the returned function is called into one commit, unless they exceed a batch. */
-  gather(): () => void {
-    this.#isGathering = true
+  deferFlush(): () => void {
+    this.#isFlushDeferred = true
     return () => {
-      this.#isGathering = false
-      if (this.#open !== null) this.#onRequest()
+      this.#isFlushDeferred = false
+      if (this.#openBatch !== null) this.#onRequest()
     }
   }
 
@@ -102,27 +102,27 @@ export class RecordAppender<Record> {
     this.#failure = error
     this.#cancelTimer?.()
     for (const { reject } of this.#inFlight) reject(error)
-    this.#open?.reject(error)
+    this.#openBatch?.reject(error)
     this.#inFlight.clear()
-    this.#open = null
+    this.#openBatch = null
     this.#pendingBytes = 0
   }
 
   #add({ key, value }: EncodedRecord, bytesMax: number): void {
     const sizeBytes = estimateRecordBytes(key, value)
-    if (this.#open !== null && this.#open.builder.sizeBytes + sizeBytes > bytesMax) this.#flush()
-    this.#open ??= openBatch()
-    this.#open.builder.append({ key, value, timestamp: this.#clock.nowMs() })
+    if (this.#openBatch !== null && this.#openBatch.builder.sizeBytes + sizeBytes > bytesMax) this.#flush()
+    this.#openBatch ??= createBatch()
+    this.#openBatch.builder.append({ key, value, timestamp: this.#clock.nowMs() })
   }
 
   #onRequest(): void {
-    if (this.#open !== null) this.#open.requestCount++
+    if (this.#openBatch !== null) this.#openBatch.requestCount++
     this.#maybeFlush()
   }
 
   #maybeFlush(): void {
-    if (this.#open === null || this.#inFlight.size >= IN_FLIGHT_COUNT_MAX) return
-    const isComplete = this.#inFlight.size === 0 && this.#open.requestCount >= this.#expectedCount
+    if (this.#openBatch === null || this.#inFlight.size >= IN_FLIGHT_COUNT_MAX) return
+    const isComplete = this.#inFlight.size === 0 && this.#openBatch.requestCount >= this.#expectedCount
     const waitMs = this.#dueMs - this.#clock.monotonicMs()
     if (isComplete || waitMs <= 0) this.#flush()
     else {
@@ -134,9 +134,9 @@ export class RecordAppender<Record> {
   }
 
   #flush(): void {
-    const batch = this.#open
+    const batch = this.#openBatch
     if (batch === null || this.#failure !== null) return
-    this.#open = null
+    this.#openBatch = null
     this.#cancelTimer?.()
     this.#cancelTimer = null
     batch.flushedAtMs = this.#clock.monotonicMs()
@@ -174,7 +174,7 @@ export class RecordAppender<Record> {
   }
 }
 
-function openBatch(): OpenBatch {
+function createBatch(): OpenBatch {
   const { promise, resolve, reject } = withResolvers<void>()
   // Avoids an unhandled rejection, because no request awaits the records that a timer produces.
   promise.catch(() => undefined)

@@ -8,26 +8,26 @@ interface CachedTopic {
 }
 
 export class TopicCatalogBuilder {
-  #known = new Map<string, CachedTopic>()
+  #cachedTopics = new Map<string, CachedTopic>()
   #racks: ReadonlyMap<number, string> = new Map()
 
   /** Returns the catalog for a metadata image. Images must be passed from oldest to newest. */
-  of({ topicsById, brokers, metadataOffset }: MetadataImage): TopicCatalog {
+  build({ topicsById, brokers, metadataOffset }: MetadataImage): TopicCatalog {
     const racks = racksOf(brokers)
-    const sameRacks = isSame(racks, this.#racks)
-    const known = new Map<string, CachedTopic>()
+    const sameRacks = areSameRacks(racks, this.#racks)
+    const cachedTopics = new Map<string, CachedTopic>()
     for (const image of topicsById.values()) {
-      const former = this.#known.get(image.topicId)
-      known.set(
+      const cached = this.#cachedTopics.get(image.topicId)
+      cachedTopics.set(
         image.topicId,
-        sameRacks && former?.image === image ? former : { image, summary: summaryOf(image, racks) },
+        sameRacks && cached?.image === image ? cached : { image, summary: summaryOf(image, racks) },
       )
     }
-    this.#known = known
+    this.#cachedTopics = cachedTopics
     this.#racks = racks
     return topicsOf(
       metadataOffset,
-      [...known.values()].map(({ summary }) => summary),
+      [...cachedTopics.values()].map(({ summary }) => summary),
     )
   }
 }
@@ -45,6 +45,6 @@ function racksOf(brokers: ReadonlyMap<number, BrokerImage>): ReadonlyMap<number,
   return racks
 }
 
-function isSame(left: ReadonlyMap<number, string>, right: ReadonlyMap<number, string>): boolean {
+function areSameRacks(left: ReadonlyMap<number, string>, right: ReadonlyMap<number, string>): boolean {
   return left.size === right.size && [...left].every(([brokerId, rack]) => right.get(brokerId) === rack)
 }

@@ -143,7 +143,7 @@ test('compaction does not change the age of a segment', async () => {
     },
     committedEnd: later.logEndOffset,
     replicatedEnd: later.logEndOffset,
-    remembered: null,
+    trackedBaseOffsets: null,
     mapBytesMax: 1024,
     throttle: async () => undefined,
   })

@@ -17,6 +17,7 @@ export interface BatchChunk {
 
 export interface ScanEnd {
   readonly position: number
+  /** Why the scan stopped early; null if it reached the end. */
   readonly reason: string | null
 }
 
@@ -32,9 +33,9 @@ export async function* scanChunks(
   chunkBytes: number = CHUNK_BYTES,
 ): AsyncGenerator<BatchChunk, ScanEnd> {
   let position = start
-  let wantBytes = chunkBytes
+  let nextReadBytes = chunkBytes
   while (position < end) {
-    const buffer = Buffer.allocUnsafe(Math.min(wantBytes, end - position))
+    const buffer = Buffer.allocUnsafe(Math.min(nextReadBytes, end - position))
     const readBytes = await file.read(buffer, position)
     if (readBytes < buffer.length) return { position, reason: `the file ends at byte ${position + readBytes}` }
     const split = splitBatches(buffer, end - position)
@@ -42,7 +43,7 @@ export async function* scanChunks(
     position += split.wholeBytes
     if (split.reason !== null) return { position, reason: split.reason }
     // A batch larger than the chunk is read again by itself.
-    wantBytes = split.wholeBytes === 0 ? split.nextBytes : Math.max(chunkBytes, split.nextBytes)
+    nextReadBytes = split.wholeBytes === 0 ? split.nextBytes : Math.max(chunkBytes, split.nextBytes)
   }
   return { position, reason: null }
 }
@@ -85,12 +86,12 @@ interface Split {
   readonly reason: string | null
 }
 
-/** @param restBytes bytes from the start of `buffer` to the end of the scan. */
-function splitBatches(buffer: Buffer, restBytes: number): Split {
+/** @param remainingBytes bytes from the start of `buffer` to the end of the scan. */
+function splitBatches(buffer: Buffer, remainingBytes: number): Split {
   const starts: number[] = []
   let at = 0
   while (at < buffer.length) {
-    const batch = nextBatch(buffer, at, restBytes - at)
+    const batch = nextBatch(buffer, at, remainingBytes - at)
     if (batch === null) break
     if (typeof batch === 'string') return { starts, wholeBytes: at, nextBytes: 0, reason: batch }
     const { sizeBytes } = batch

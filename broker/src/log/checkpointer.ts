@@ -45,10 +45,10 @@ export class Checkpointer {
   #cachedRecoveryPointPath: string | null = null
   #recoverySequence: number
   #generation: number
-  #scan: ScanStart
+  #scanStart: ScanStart
   #writtenEpochVersion: number | null = null
   /** Whether creation of the directory has started. It may be incomplete. */
-  #isDirectoryStarted: boolean
+  #hasBegunCreatingDirectory: boolean
   /** Whether the directory is known to be complete. */
   #isDirectoryCreated: boolean
   /** Whether the directory has a checkpoint, and therefore a segment file to write to. */
@@ -67,16 +67,16 @@ export class Checkpointer {
     this.#core = core
     this.snapshots = inputs.snapshots
     this.#generation = last?.generation ?? 0
-    this.#scan = last?.scan ?? SCAN_ALL
+    this.#scanStart = last?.scan ?? SCAN_ALL
     this.#recoverySequence = inputs.recoveryPointSequence
     if (epochFileIsCurrent) this.#writtenEpochVersion = core.epochs.version
-    this.#isDirectoryStarted = core.options.isUnwritten !== true
-    this.#isDirectoryCreated = this.#isDirectoryStarted
+    this.#hasBegunCreatingDirectory = core.options.isUnwritten !== true
+    this.#isDirectoryCreated = this.#hasBegunCreatingDirectory
     this.#hasFiles = last !== null
   }
 
-  get isDirectoryStarted(): boolean {
-    return this.#isDirectoryStarted
+  get hasBegunCreatingDirectory(): boolean {
+    return this.#hasBegunCreatingDirectory
   }
 
   /** Creates the files that the first write needs. Durable when it resolves. */
@@ -85,7 +85,7 @@ export class Checkpointer {
     await this.#createDirectory()
     const { openFiles, activeSegment, segments } = this.#core
     await openFiles.create(activeSegment.logPath)
-    await this.write(this.#scan, segments, null)
+    await this.write(this.#scanStart, segments, null)
   }
 
   /**
@@ -98,14 +98,14 @@ export class Checkpointer {
   }
 
   get scanOffset(): number {
-    return this.#scan.offset
+    return this.#scanStart.offset
   }
 
   /** Bytes that recovery after a crash would read. */
   get bytesSinceCheckpoint(): number {
     const active = this.#core.activeSegment
-    return this.#scan.segmentBaseOffset === active.baseOffset
-      ? active.sizeBytes - this.#scan.position
+    return this.#scanStart.segmentBaseOffset === active.baseOffset
+      ? active.sizeBytes - this.#scanStart.position
       : active.sizeBytes
   }
 
@@ -128,7 +128,7 @@ export class Checkpointer {
         const position = encodeRecoveryPoint(RECOVERY_SLOT, ++this.#recoverySequence, {
           generation: this.#generation,
           flushedEndOffset: core.flushedEndOffset,
-          epochDigest: digestEpochs(core.epochs.entries, this.#scan.offset, core.flushedEndOffset),
+          epochDigest: digestEpochs(core.epochs.entries, this.#scanStart.offset, core.flushedEndOffset),
           times: firstAppendMs === null ? null : { firstAppendMs, newestMs },
         })
         lease.file.writeSync([RECOVERY_SLOT], position)
@@ -169,12 +169,13 @@ export class Checkpointer {
 
   /** Writes log start, segments and epochs without moving the scan start, for example after retention. */
   rewrite(): Promise<void> {
-    return this.write(this.#scan, this.#core.segments, null)
+    return this.write(this.#scanStart, this.#core.segments, null)
   }
 
   /**
    * Writes the epoch file if it changed, and the checkpoint. Durable when it resolves.
-   * @param segments all segments; the last one is the scan segment.
+   * @param segments all segments; the last one contains the scan start.
+   * @param redo an operation that startup must complete if a crash interrupts it; null if there is none.
    */
   async write(scan: ScanStart, segments: readonly Segment[], redo: RedoOperation | null): Promise<void> {
     const core = this.#core
@@ -196,7 +197,7 @@ export class Checkpointer {
         .filter((run) => run.start < scan.offset)
         .map((run) => [run.start, Math.min(run.end, scan.offset)] as const),
       ...(core.cleanedEnd === 0 ? {} : { cleanedEnd: core.cleanedEnd }),
-      deletions: core.deletions.stored(scan.offset),
+      deletions: core.deletions.toStored(scan.offset),
       ...describeTransactions(core, scan.offset),
       redo,
     })
@@ -205,7 +206,7 @@ export class Checkpointer {
     if (isNew) writes.push(() => this.#writeEpochs())
     await runBounded(writes, writes.length, (write) => write())
     this.#generation++
-    this.#scan = scan
+    this.#scanStart = scan
     this.#hasFiles = true
     // At startup, a recovery point of this generation proves that the rename of the checkpoint is durable.
     await this.writeRecoveryPoint()
@@ -217,7 +218,7 @@ export class Checkpointer {
 
   async #createDirectory(): Promise<void> {
     if (this.#isDirectoryCreated) return
-    this.#isDirectoryStarted = true
+    this.#hasBegunCreatingDirectory = true
     await this.#core.options.listener?.createDirectory?.()
     this.#isDirectoryCreated = true
   }
@@ -239,6 +240,6 @@ export class Checkpointer {
 }
 
 function describeTransactions({ transactions }: LogCore, scanOffset: number): Pick<LogCheckpoint, 'transactions'> {
-  const stored = transactions?.stored(scanOffset) ?? []
+  const stored = transactions?.toStored(scanOffset) ?? []
   return stored.length === 0 ? {} : { transactions: stored }
 }

@@ -1,8 +1,8 @@
 /**
  * Tracks the newest runs of consecutive control batches that readers never see: Raft's own batches and commit markers.
  *
- * All uncommitted runs and a few committed ones are kept, so that the visible end is exact for any future high
- * watermark.
+ * All uncommitted runs and a few committed ones are kept, so that the visible end (the offset after the last committed
+ * data record) is exact for any future high watermark.
  * Invariant: runs are disjoint, not adjacent, and ascending. Changed by the writer loop only.
  */
 import type { Offset } from '@stratalog/proto'
@@ -29,7 +29,10 @@ export class ControlRuns {
     return this.#runs
   }
 
-  /** @param committedEnd runs below this offset may be dropped. Default: any run may be. */
+  /**
+   * Adds control batches at the end of the log.
+   * @param committedEnd runs below this offset may be dropped to stay within the limit. By default, any run may be.
+   */
   add(start: Offset, end: Offset, committedEnd: number = end): void {
     const last = this.#runs.at(-1)
     if (last !== undefined && last.end === start) this.#runs[this.#runs.length - 1] = { start: last.start, end }

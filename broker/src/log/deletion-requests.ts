@@ -10,7 +10,7 @@
  * ```
  * Invariant: {@link DeletionRequests.deletedEnd} never decreases, as committed deletions are final.
  * Invariant: segments are deleted only below `deletedEnd`, so a request that is later truncated has deleted nothing.
- * Changed by the writer loop only; {@link DeletionRequests.takeEffect} may be called at any time.
+ * Changed by the writer loop only; {@link DeletionRequests.applyDeletion} may be called at any time.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { decodeBatchSync, decodeControlRecord, isControl, lastOffsetOf } from '@stratalog/proto/records'
@@ -59,7 +59,7 @@ export class DeletionRequests {
    * Permanently hides the records below `beforeOffset`.
    * @returns whether that changed anything.
    */
-  takeEffect(beforeOffset: number): boolean {
+  applyDeletion(beforeOffset: number): boolean {
     if (beforeOffset <= this.#deletedEnd) return false
     this.#deletedEnd = beforeOffset
     return true
@@ -77,10 +77,10 @@ export class DeletionRequests {
   takeDue(endOffset: number): Offset {
     const due = this.#requests.filter((request) => this.#isDue(request, endOffset))
     this.#requests = this.#requests.filter((request) => !due.includes(request))
-    return toOffset(due.reduce((most, { batchOffset }) => Math.max(most, batchOffset), 0))
+    return toOffset(due.reduce((highest, { batchOffset }) => Math.max(highest, batchOffset), 0))
   }
 
-  /** Drops the requests beyond `endOffset` after a truncation; 0 after a reset. */
+  /** Drops the requests beyond `endOffset` after a truncation. A reset of the log passes 0. */
   truncateTo(endOffset: number): void {
     this.#requests = this.#requests.filter((request) => request.endOffset <= endOffset)
   }
@@ -89,7 +89,7 @@ export class DeletionRequests {
    * Returns the state to store in a checkpoint. Requests after `scanOffset` are omitted, because recovery rereads them
    * from the log.
    */
-  stored(scanOffset: number): StoredDeletionRequests {
+  toStored(scanOffset: number): StoredDeletionRequests {
     const requests = this.#requests
       .filter(({ endOffset }) => endOffset <= scanOffset)
       .map(({ endOffset, beforeOffset, batchOffset }) => [endOffset, beforeOffset, batchOffset] as const)

@@ -15,8 +15,8 @@ const MIB = 1024 * 1024
  */
 const STEP_BYTES = 2 * MIB
 /**
- * The newest bytes that stay cached: one write group, which may be unsynced and so cannot be dropped. If more were
- * kept, the pages would be cold by the time they are reused.
+ * The number of newest bytes that stay cached. It is the size of one group of writes, which may be unsynced and so
+ * cannot be dropped. If more were kept, the pages would be cold by the time they are reused.
  */
 const KEPT_BYTES = 4 * MIB
 /** Minimum growth rate at which a log counts as written in bulk. */
@@ -25,9 +25,10 @@ const BULK_BYTES_PER_MS = (4 * MIB) / 1000
 export class FollowerPageEviction {
   readonly #core: LogCore
   #segment: Segment | null = null
-  /** Position in `#segment` below which pages were already dropped or are kept. */
+  /** The position in `#segment` up to which pages have been handled, either by dropping or by keeping them. */
   #position = 0
-  #atMs = 0
+  /** The time at which `#position` was last set. */
+  #positionSetAtMs = 0
 
   constructor(core: LogCore) {
     this.#core = core
@@ -48,10 +49,11 @@ export class FollowerPageEviction {
     const to = Math.floor((segment.sizeBytes - KEPT_BYTES) / STEP_BYTES) * STEP_BYTES
     if (segment === this.#segment && to === from) return
     const nowMs = options.clock.nowMs()
-    const isBulk = segment === this.#segment && to > from && to - from >= BULK_BYTES_PER_MS * (nowMs - this.#atMs)
+    const isBulk =
+      segment === this.#segment && to > from && to - from >= BULK_BYTES_PER_MS * (nowMs - this.#positionSetAtMs)
     if (isBulk) void fileSystem.dropPages?.(segment.logPath, from, to)
     this.#segment = segment
     this.#position = to
-    this.#atMs = nowMs
+    this.#positionSetAtMs = nowMs
   }
 }

@@ -30,7 +30,7 @@ export class LeaderEpochCache {
     return this.#version
   }
 
-  /** 0 if there is none. */
+  /** The newest epoch; 0 if the cache is empty. */
   get latestEpoch(): LeaderEpoch {
     return this.#entries.at(-1)?.epoch ?? toLeaderEpoch(0)
   }

@@ -13,7 +13,7 @@ type TopicSetting =
 /** All settings may change while the log is open. */
 export interface LogConfig extends Pick<PartitionConfig, TopicSetting> {
   readonly isCompacted: boolean
-  /** Size limit of one write and fdatasync, unless a single batch is larger. Default 4 MiB. */
+  /** Size limit of a group (batches written and synced together), unless a single batch is larger. Default 4 MiB. */
   readonly groupBytesMax: number
   /** Groups up to this size are written on the main thread. Default 128 KiB, which takes about 40 us at 3.5 GB/s. */
   readonly inlineWriteBytesMax: number

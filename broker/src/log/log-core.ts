@@ -144,13 +144,13 @@ export class LogCore {
   /** Incremented when compaction replaces a segment's file. Reads that began earlier may contain removed records. */
   replacementCount = 0
   /** The segment whose file compaction is replacing. Meanwhile its path may refer to the old or the new file. */
-  replacing: Segment | null = null
+  segmentBeingReplaced: Segment | null = null
   /** Serialises replacements and repairs of the index files of sealed segments. */
   readonly indexWork: SerialQueue = new SerialQueue()
   /** Target of a running truncation or reset, during which nothing may be appended; else null. */
   truncatingTo: Offset | null = null
   /** Set when the log starts to close. Operations then fail instead of waiting for disk space. */
-  closing = false
+  isClosing = false
   #state: LogState = OPEN
 
   constructor(options: PartitionLogOptions) {
@@ -189,7 +189,7 @@ export class LogCore {
     if (!inTransaction) this.deletions.maybeAdd(buffer, at)
   }
 
-  /** `failed` and `closed` are final, except that a failed log can be closed. */
+  /** Changes the state and notifies the listener. `failed` and `closed` are final, but a failed log can be closed. */
   setState(state: LogState): void {
     if (this.#state.kind === state.kind || this.#state.kind === 'closed') return
     if (this.#state.kind === 'failed' && state.kind !== 'closed') return
@@ -221,9 +221,9 @@ export class LogCore {
     return lowerBound(0, this.segments.length, (index) => this.segments[index]!.baseOffset <= offset) - 1
   }
 
-  /** Whether the segment still belongs to the log, with its own file. Waits for a running replacement. */
+  /** Whether the segment is still in the log and has not been replaced. Waits for a running replacement first. */
   async containsSegment(segment: Segment): Promise<boolean> {
-    if (this.replacing !== null) await this.indexWork.run(async () => undefined)
+    if (this.segmentBeingReplaced !== null) await this.indexWork.run(async () => undefined)
     return this.segments.includes(segment)
   }
 
@@ -235,7 +235,7 @@ export class LogCore {
         if (this.#state.kind === 'disk-full') this.setState(OPEN)
         return result
       } catch (cause) {
-        if (shortageOf(cause) === null || this.closing) throw cause
+        if (shortageOf(cause) === null || this.isClosing) throw cause
         this.setState({ kind: 'disk-full', error: new LogDiskFullError(this.directory, cause) })
         await sleepOn(this.options.clock, this.config.diskFullRetryMs)
       }

@@ -150,11 +150,11 @@ export class LogReader {
   }
 
   /**
-   * Returns the greatest timestamp in the segment, or `known` if that is greater. Searches backwards in growing steps,
-   * until the time index shows that no earlier record exceeds the greatest timestamp found.
+   * Returns the greatest timestamp in the segment, or `greatestSoFar` if that is greater. Searches backwards in growing
+   * steps, until the time index shows that no earlier record exceeds the greatest timestamp found.
    */
-  async #greatestInSegment(segment: Segment, endOffset: Offset, known: number): Promise<number> {
-    let greatest = known
+  async #greatestInSegment(segment: Segment, endOffset: Offset, greatestSoFar: number): Promise<number> {
+    let greatest = greatestSoFar
     let end = toOffset(Math.min(segment.endOffset, endOffset))
     // No record below `end` has a greater timestamp.
     let bound = segment.maxTimestamp
@@ -204,7 +204,7 @@ export class LogReader {
     }
   }
 
-  /** Null if the segment was truncated, deleted or compacted meanwhile. */
+  /** Reads from the segment's file. Returns null if the segment was truncated, deleted or compacted meanwhile. */
   async #readFiles(query: Query): Promise<ReadResult | null> {
     const core = this.#core
     const { truncationCount, replacementCount } = core
@@ -242,17 +242,17 @@ export class LogReader {
       return found
     }
     await this.repair(segment)
-    const again = await new SegmentRead(this.#core, file, segment, query).run({ position: 0, anchorLastOffset: null })
-    if (again === 'anchor-mismatch') throw new InvariantError('a read from the segment start has no anchor')
-    return again
+    const retried = await new SegmentRead(this.#core, file, segment, query).run({ position: 0, anchorLastOffset: null })
+    if (retried === 'anchor-mismatch') throw new InvariantError('a read from the segment start has no anchor')
+    return retried
   }
 
   #takeContinuation(segment: Segment, from: Offset): ReadStart | null {
-    const known = this.#continuations?.get(from)
-    if (known === undefined) return null
+    const continuation = this.#continuations?.get(from)
+    if (continuation === undefined) return null
     this.#continuations!.delete(from)
-    const isValid = known.segment === segment && known.truncationCount === this.#core.truncationCount
-    return isValid ? { position: known.position, anchorLastOffset: null, baseOffset: from } : null
+    const isValid = continuation.segment === segment && continuation.truncationCount === this.#core.truncationCount
+    return isValid ? { position: continuation.position, anchorLastOffset: null, baseOffset: from } : null
   }
 
   #saveContinuation(offset: Offset, end: Continuation): void {
@@ -264,7 +264,7 @@ export class LogReader {
     this.#continuations.delete(oldest!)
   }
 
-  /** Rebuilds the indexes of a sealed segment, once. */
+  /** Rebuilds the indexes of a sealed segment, unless that was already done since the log was opened. */
   async repair(segment: Segment): Promise<void> {
     if (segment.sealedAtMs === null || this.#repaired?.has(segment)) return
     this.#repaired ??= new Set()
@@ -285,9 +285,9 @@ export class LogReader {
     const from = toOffset(entry.lastOffset)
     const { chunks } = await this.read(from, endOffset, 1)
     const batch = chunks[0]
-    const agrees =
+    const matchesIndex =
       batch !== undefined && lastOffsetOf(batch, 0) === entry.lastOffset && maxTimestampOf(batch, 0) === entry.timestamp
-    return agrees ? from : segmentStart
+    return matchesIndex ? from : segmentStart
   }
 
   async #searchTimestamp(from: Offset, endOffset: Offset, timestampMs: number): Promise<TimestampHit | null> {

@@ -58,7 +58,10 @@ export interface RecoveredLog {
   readonly report: RecoveryReport
 }
 
-/** Fills `core`. Errors: LOG_SEGMENT_CORRUPT for corruption below the flushed end; those of the file system. */
+/**
+ * Recovers the log from its directory and initialises `core` with its state.
+ * Errors: LOG_SEGMENT_CORRUPT for corruption below the flushed end; file system errors.
+ */
 export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   const { directory, fileSystem } = core
   if (core.options.isUnwritten === true) return emptyLog(core, new StateSnapshotFiles(directory, fileSystem, []))
@@ -87,7 +90,7 @@ class Recovery {
   readonly #inputs: RecoveryInputs
   readonly #checkpoint: LogCheckpoint
   /** Base offsets of the existing `.log` files, ascending. */
-  #logBases: readonly number[]
+  #logBaseOffsets: readonly number[]
   #scannedBytes = 0
   /** Position in each segment, by base offset, from which batches may not be synced. */
   readonly #unsyncedFrom = new Map<Offset, number>()
@@ -102,13 +105,13 @@ class Recovery {
    */
   #isAgeUnknown = false
   /** End of the batches in the scan segment whose times are known (exclusive). */
-  #timedEnd = 0
+  #knownTimesEndOffset = 0
 
   constructor(core: LogCore, inputs: RecoveryInputs, checkpoint: LogCheckpoint) {
     this.#core = core
     this.#inputs = inputs
     this.#checkpoint = checkpoint
-    this.#logBases = inputs.logBases
+    this.#logBaseOffsets = inputs.logBaseOffsets
   }
 
   async run(): Promise<RecoveredLog> {
@@ -118,7 +121,7 @@ class Recovery {
     if (this.#inputs.recoveryPoint === null) await core.fileSystem.syncDirectory(core.directory)
     await this.#redo()
     await this.#removeLeftovers()
-    for (const sealed of checkpoint.sealed) await this.#trustSealed(sealed)
+    for (const sealed of checkpoint.sealed) await this.#openSealedSegment(sealed)
     core.logStartOffset = toOffset(checkpoint.logStartOffset)
     core.cleanedEnd = toOffset(checkpoint.cleanedEnd ?? 0)
     core.epochs.reset(
@@ -129,8 +132,8 @@ class Recovery {
     )
     core.deletions = new DeletionRequests(checkpoint.deletions)
     if (checkpoint.transactions !== undefined) core.transactions = new LogTransactions(checkpoint.transactions)
-    const stop = await this.#scanSegments()
-    const truncatedBytes = await this.#repairLogEnd(stop)
+    const scanEnd = await this.#scanSegments()
+    const truncatedBytes = await this.#repairLogEnd(scanEnd)
     const { epochFile } = this.#inputs
     const { entries } = core.epochs
     const epochFileIsCurrent =
@@ -139,7 +142,7 @@ class Recovery {
     const report: RecoveryReport = {
       scannedBytes: this.#scannedBytes,
       truncatedBytes,
-      truncatedReason: truncatedBytes > 0 ? (stop.reason ?? 'segments after a gap') : null,
+      truncatedReason: truncatedBytes > 0 ? (scanEnd.reason ?? 'segments after a gap') : null,
       logEndOffset: core.logEndOffset,
     }
     const isDueNow = this.#scannedBytes > RESCANNED_BYTES_MAX || (await this.#mustCheckpoint())
@@ -149,12 +152,18 @@ class Recovery {
 
   /**
    * Whether a new checkpoint is needed. The most important reason is a completed truncation, which the next startup
-   * would otherwise repeat. Others are unsynced directory entries, unsealed segments, untrusted index entries, and an
-   * epoch file that contradicts the log.
+   * would otherwise repeat. Other reasons are unsynced directory entries, unsealed segments, untrusted index entries,
+   * and an epoch file that contradicts the log.
    */
   async #mustCheckpoint(): Promise<boolean> {
     const { redo, generation } = this.#checkpoint
-    if (redo !== null || generation === 0 || this.#directoryEntriesChanged || this.#isAgeUnknown || this.#hasUnsealed())
+    if (
+      redo !== null ||
+      generation === 0 ||
+      this.#directoryEntriesChanged ||
+      this.#isAgeUnknown ||
+      this.#hasInterruptedRoll()
+    )
       return true
     return !this.#epochFileMatches() || (await this.#hasUntrustedIndexEntries())
   }
@@ -181,7 +190,7 @@ class Recovery {
     const { redo, scan } = this.#checkpoint
     if (redo === null) return
     const isReset = redo.kind === 'reset'
-    const removed = this.#logBases.filter((base) => isReset || base > scan.segmentBaseOffset)
+    const removed = this.#logBaseOffsets.filter((base) => isReset || base > scan.segmentBaseOffset)
     for (const base of removed.toReversed()) await this.#removeSegment(base)
     if (redo.kind === 'truncate')
       await this.#truncateFile(segmentFilePath(this.#core.directory, scan.segmentBaseOffset, 'log'), redo.position)
@@ -193,15 +202,19 @@ class Recovery {
   async #removeLeftovers(): Promise<void> {
     const { sealed, scan } = this.#checkpoint
     const firstBase = sealed[0]?.baseOffset ?? scan.segmentBaseOffset
-    for (const base of this.#logBases) if (base < firstBase) await this.#removeSegment(base)
-    const known = new Set([...this.#logBases, ...sealed.map((segment) => segment.baseOffset), scan.segmentBaseOffset])
-    for (const base of this.#inputs.indexBases) if (!known.has(base)) await this.#removeSegment(base)
+    for (const base of this.#logBaseOffsets) if (base < firstBase) await this.#removeSegment(base)
+    const known = new Set([
+      ...this.#logBaseOffsets,
+      ...sealed.map((segment) => segment.baseOffset),
+      scan.segmentBaseOffset,
+    ])
+    for (const base of this.#inputs.indexBaseOffsets) if (!known.has(base)) await this.#removeSegment(base)
   }
 
-  async #trustSealed(sealed: SealedSegment): Promise<void> {
+  async #openSealedSegment(sealed: SealedSegment): Promise<void> {
     const { directory, fileSystem, openFiles, segments } = this.#core
     const path = segmentFilePath(directory, sealed.baseOffset, 'log')
-    const sizeBytes = this.#logBases.includes(sealed.baseOffset) ? await fileSystem.size(path) : null
+    const sizeBytes = this.#logBaseOffsets.includes(sealed.baseOffset) ? await fileSystem.size(path) : null
     if (sizeBytes === null) throw new LogSegmentCorruptError(path, sealed.baseOffset, 0, 'the file is missing')
     const trusted = await this.#resolveInterruptedReplacement(sealed, sizeBytes)
     if (sizeBytes !== trusted.sizeBytes) {
@@ -239,13 +252,13 @@ class Recovery {
     const { scan } = this.#checkpoint
     let segment = Segment.trusted(core.directory, scan, core.openFiles, core.options.clock.nowMs())
     this.#restoreTimes(segment)
-    if (!this.#logBases.includes(scan.segmentBaseOffset)) await this.#createScanSegment(segment)
+    if (!this.#logBaseOffsets.includes(scan.segmentBaseOffset)) await this.#createScanSegment(segment)
     for (;;) {
       core.segments.push(segment)
-      const stop = await this.#scanSegment(segment)
-      if (stop.reason !== null) return stop
+      const scanEnd = await this.#scanSegment(segment)
+      if (scanEnd.reason !== null) return scanEnd
       // A segment that follows without a gap was created by a roll whose checkpoint is missing.
-      if (!this.#logBases.includes(segment.endOffset) || segment.sizeBytes === 0) return stop
+      if (!this.#logBaseOffsets.includes(segment.endOffset) || segment.sizeBytes === 0) return scanEnd
       segment = Segment.empty(core.directory, segment.endOffset, core.openFiles)
     }
   }
@@ -256,7 +269,7 @@ class Recovery {
       throw new LogSegmentCorruptError(segment.logPath, segment.baseOffset, 0, 'the file is missing')
     }
     await this.#core.openFiles.create(segment.logPath)
-    this.#logBases = [...this.#logBases, segment.baseOffset].sort((left, right) => left - right)
+    this.#logBaseOffsets = [...this.#logBaseOffsets, segment.baseOffset].sort((left, right) => left - right)
     this.#directoryEntriesChanged = true
   }
 
@@ -265,17 +278,17 @@ class Recovery {
     const fileBytes = await fileSystem.size(segment.logPath)
     if (fileBytes < segment.sizeBytes) return { position: fileBytes, reason: `the file has ${fileBytes} bytes` }
     if (fileBytes === segment.sizeBytes) return { position: fileBytes, reason: null }
-    const stop = await openFiles.using(segment.logPath, (file) =>
+    const scanEnd = await openFiles.using(segment.logPath, (file) =>
       scanBatches(file, segment.sizeBytes, fileBytes, (buffer, at, sizeBytes) =>
-        this.#visit(segment, buffer, at, sizeBytes),
+        this.#recoverBatch(segment, buffer, at, sizeBytes),
       ),
     )
-    this.#scannedBytes += stop.scannedBytes
-    return stop
+    this.#scannedBytes += scanEnd.scannedBytes
+    return scanEnd
   }
 
   /** Adds the batch to the log's state, or returns why it is invalid. */
-  #visit(segment: Segment, buffer: Buffer, at: number, sizeBytes: number): string | null {
+  #recoverBatch(segment: Segment, buffer: Buffer, at: number, sizeBytes: number): string | null {
     const core = this.#core
     const baseOffset = segment.endOffset
     if (core.options.dropUnflushed === true && baseOffset >= this.#inputs.flushedEndOffset) return 'its sync has failed'
@@ -286,7 +299,7 @@ class Recovery {
       this.#unsyncedFrom.set(segment.baseOffset, segment.sizeBytes)
     }
     // The arrival times of earlier batches were restored from the recovery point.
-    const arrivedMs = baseOffset < this.#timedEnd ? null : core.options.clock.nowMs()
+    const arrivedMs = baseOffset < this.#knownTimesEndOffset ? null : core.options.clock.nowMs()
     segment.addBatch(buffer, at, core.config.indexIntervalBytes, arrivedMs)
     return null
   }
@@ -296,7 +309,7 @@ class Recovery {
     const { recoveryPoint } = this.#inputs
     if (recoveryPoint === null || recoveryPoint.times === null) return
     if (recoveryPoint.flushedEndOffset <= segment.baseOffset) return
-    this.#timedEnd = recoveryPoint.flushedEndOffset
+    this.#knownTimesEndOffset = recoveryPoint.flushedEndOffset
     segment.firstAppendMs = recoveryPoint.times.firstAppendMs
     segment.newestMs = recoveryPoint.times.newestMs
   }
@@ -305,26 +318,26 @@ class Recovery {
    * Truncates a torn write at the end, or reports corruption; syncs what was scanned.
    * @returns truncated bytes.
    */
-  async #repairLogEnd(stop: ScanEnd): Promise<number> {
+  async #repairLogEnd(scanEnd: ScanEnd): Promise<number> {
     const core = this.#core
     const { activeSegment, fileSystem } = core
     const { endOffset, logPath, sizeBytes } = activeSegment
     const { flushedEndOffset } = this.#inputs
-    if (endOffset < flushedEndOffset || stop.position < sizeBytes) {
-      const reason = `${stop.reason ?? 'the log ends early'}; it was synced up to offset ${flushedEndOffset}`
-      throw new LogSegmentCorruptError(logPath, endOffset, stop.position, reason)
+    if (endOffset < flushedEndOffset || scanEnd.position < sizeBytes) {
+      const reason = `${scanEnd.reason ?? 'the log ends early'}; it was synced up to offset ${flushedEndOffset}`
+      throw new LogSegmentCorruptError(logPath, endOffset, scanEnd.position, reason)
     }
     this.#checkEpochDigest(logPath)
     const tornBytes = (await fileSystem.size(logPath)) - sizeBytes
     let truncatedBytes = tornBytes
-    for (const base of this.#logBases.toReversed()) {
+    for (const base of this.#logBaseOffsets.toReversed()) {
       if (base <= activeSegment.baseOffset) break
       truncatedBytes += await fileSystem.size(segmentFilePath(core.directory, base, 'log'))
       await this.#removeSegment(base)
     }
     if (tornBytes > 0) await this.#truncateFile(logPath, sizeBytes)
     await this.#removeSnapshotsBeyond(endOffset)
-    if (this.#scannedBytes > 0 || this.#hasUnsealed()) await this.#syncScanned()
+    if (this.#scannedBytes > 0 || this.#hasInterruptedRoll()) await this.#syncScanned()
     core.flushedEndOffset = endOffset
     core.writtenEndOffset = endOffset
     core.logEndOffset = endOffset
@@ -347,11 +360,11 @@ class Recovery {
   }
 
   /** Whether a roll was interrupted: segments follow the scan segment. */
-  #hasUnsealed(): boolean {
+  #hasInterruptedRoll(): boolean {
     return this.#core.segments.length > this.#checkpoint.sealed.length + 1
   }
 
-  /** Whether the active segment's index files have untrusted entries. */
+  /** Whether the size of one of the active segment's index files differs from the size that the checkpoint covers. */
   async #hasUntrustedIndexEntries(): Promise<boolean> {
     const { fileSystem, activeSegment } = this.#core
     const { offsetIndex, timeIndex, abortedIndex } = activeSegment
@@ -395,7 +408,7 @@ class Recovery {
       openFiles.invalidate(path)
       if (await fileSystem.exists(path)) await fileSystem.remove(path)
     }
-    this.#logBases = this.#logBases.filter((other) => other !== base)
+    this.#logBaseOffsets = this.#logBaseOffsets.filter((other) => other !== base)
     this.#directoryEntriesChanged = true
   }
 

@@ -195,7 +195,7 @@ test('a log that starts inside a segment passes, regardless of earlier leader ep
     },
     committedEnd: log.flushedEndOffset,
     replicatedEnd: log.flushedEndOffset,
-    remembered: new Set(),
+    trackedBaseOffsets: new Set(),
     mapBytesMax: 1 << 16,
     throttle: async () => undefined,
   })

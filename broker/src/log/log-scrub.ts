@@ -40,7 +40,7 @@ export interface ScrubCursor {
 
 export interface ScrubStep {
   readonly readBytes: number
-  /** Null at the flushed end. */
+  /** The position at which to continue; null once the flushed end is reached. */
   readonly next: ScrubCursor | null
 }
 
@@ -50,7 +50,7 @@ export const SCRUB_ENDED: ScrubStep = { readBytes: 0, next: null }
 
 /**
  * Verifies as many batches as fit in `buffer`, starting at `from` or at the log start.
- * Errors: LOG_SEGMENT_CORRUPT, also reported to the log's listener; LOG_CLOSED; those of the file system.
+ * Errors: LOG_SEGMENT_CORRUPT, also reported to the log's listener; LOG_CLOSED; file system errors.
  */
 export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
   // During a truncation the last segment does not match its files.
@@ -60,9 +60,9 @@ export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: 
   if (cursor === null) return SCRUB_ENDED
   let corruption: LogSegmentCorruptError | null = null
   for (let count = 0; count < ATTEMPT_COUNT; count++) {
-    const outcome = await attempt(core, cursor, buffer)
+    const outcome = await scrubOnce(core, cursor, buffer)
     if (!(outcome instanceof LogSegmentCorruptError)) return outcome
-    if (core.replacing !== null) await core.indexWork.run(async () => undefined)
+    if (core.segmentBeingReplaced !== null) await core.indexWork.run(async () => undefined)
     // The data was truncated, deleted or compacted meanwhile, or the log was closed.
     if (validCursor(core, cursor) !== cursor || isClosed(core)) return { readBytes: 0, next: cursor }
     corruption = outcome
@@ -87,7 +87,7 @@ function startOf({ truncationCount }: LogCore, { baseOffset, revision }: Segment
   return { segmentBaseOffset: baseOffset, offset: baseOffset, position: 0, truncationCount, revision }
 }
 
-async function attempt(
+async function scrubOnce(
   core: LogCore,
   cursor: ScrubCursor,
   buffer: Buffer,
@@ -130,20 +130,20 @@ class SegmentScrub {
   }
 
   async run(file: FileHandle): Promise<ScrubStep> {
-    const filled = await this.#fill(file)
+    const filledBytes = await this.#fill(file)
     let at = 0
-    while (at < filled && this.#offset < this.#flushedEnd) {
-      if (filled - at < RECORD_BATCH_OVERHEAD_BYTES) break
+    while (at < filledBytes && this.#offset < this.#flushedEnd) {
+      if (filledBytes - at < RECORD_BATCH_OVERHEAD_BYTES) break
       const sizeBytes = this.#sizeAt(at)
-      if (sizeBytes > filled - at) break
-      const fault = batchFault(this.#buffer, at, sizeBytes, this.#offset, this.#epoch())
+      if (sizeBytes > filledBytes - at) break
+      const fault = batchFault(this.#buffer, at, sizeBytes, this.#offset, this.#expectedEpoch())
       if (fault !== null) throw this.#corruption(fault)
       this.#advance(at, sizeBytes)
       at += sizeBytes
     }
-    const isLarger = at === 0 && filled > 0 && this.#offset < this.#flushedEnd
-    if (isLarger) await this.#checkLarge(file, filled)
-    return { readBytes: this.#readBytes, next: this.#next() }
+    const exceedsBuffer = at === 0 && filledBytes > 0 && this.#offset < this.#flushedEnd
+    if (exceedsBuffer) await this.#checkLarge(file, filledBytes)
+    return { readBytes: this.#readBytes, next: this.#nextCursor() }
   }
 
   async #fill(file: FileHandle): Promise<number> {
@@ -156,20 +156,21 @@ class SegmentScrub {
   }
 
   /** Verifies a batch that is larger than the buffer, computing its CRC incrementally. */
-  async #checkLarge(file: FileHandle, filled: number): Promise<void> {
-    if (filled < RECORD_BATCH_OVERHEAD_BYTES) throw this.#corruption(`${filled} bytes are too few for a batch header`)
+  async #checkLarge(file: FileHandle, filledBytes: number): Promise<void> {
+    if (filledBytes < RECORD_BATCH_OVERHEAD_BYTES)
+      throw this.#corruption(`${filledBytes} bytes are too few for a batch header`)
     const buffer = this.#buffer
     const sizeBytes = this.#sizeAt(0)
-    const headerFault = placeFault(buffer, 0, this.#offset, this.#epoch())
+    const headerFault = placeFault(buffer, 0, this.#offset, this.#expectedEpoch())
     if (headerFault !== null) throw this.#corruption(headerFault)
     const header = Buffer.from(buffer.subarray(0, RECORD_BATCH_OVERHEAD_BYTES))
-    let crc = crc32c(buffer, ATTRIBUTES_POSITION, filled)
-    for (let done = filled; done < sizeBytes; ) {
-      const piece = buffer.subarray(0, Math.min(buffer.length, sizeBytes - done))
-      const readBytes = await file.read(piece, this.#position + done)
+    let crc = crc32c(buffer, ATTRIBUTES_POSITION, filledBytes)
+    for (let checkedBytes = filledBytes; checkedBytes < sizeBytes; ) {
+      const piece = buffer.subarray(0, Math.min(buffer.length, sizeBytes - checkedBytes))
+      const readBytes = await file.read(piece, this.#position + checkedBytes)
       if (readBytes < piece.length) throw this.#corruption('the file ends early')
       crc = crc32c(piece, 0, piece.length, crc)
-      done += readBytes
+      checkedBytes += readBytes
       this.#readBytes += readBytes
     }
     if (crc !== readBatchHeader(header, 0).crc) throw this.#corruption('CRC-32C does not match')
@@ -179,15 +180,15 @@ class SegmentScrub {
 
   /** Returns the size of the batch after checking that it fits in the segment. */
   #sizeAt(at: number): number {
-    const restBytes = this.#segmentSizeBytes - this.#position
+    const remainingBytes = this.#segmentSizeBytes - this.#position
     try {
       readBatchHeader(this.#buffer, at)
     } catch (error) {
       throw this.#corruption(reasonOf(error))
     }
     const sizeBytes = sizeOf(this.#buffer, at)
-    if (sizeBytes > restBytes)
-      throw this.#corruption(`a batch of ${sizeBytes} bytes runs past the end, only ${restBytes} remain`)
+    if (sizeBytes > remainingBytes)
+      throw this.#corruption(`a batch of ${sizeBytes} bytes runs past the end, only ${remainingBytes} remain`)
     return sizeBytes
   }
 
@@ -196,24 +197,25 @@ class SegmentScrub {
     const epoch = leaderEpochOf(this.#buffer, at)
     // The epoch cache has no entries below the log start, which may lie in the middle of a segment.
     const isKnown = this.#offset >= this.#core.logStartOffset
-    if (isKnown && epoch !== this.#epoch()) throw this.#corruption(`leader epoch is ${epoch}, not ${this.#epoch()}`)
+    if (isKnown && epoch !== this.#expectedEpoch())
+      throw this.#corruption(`leader epoch is ${epoch}, not ${this.#expectedEpoch()}`)
     this.#offset = lastOffsetOf(this.#buffer, at) + 1
     this.#position += sizeBytes
   }
 
-  #epoch(): number {
+  #expectedEpoch(): number {
     return this.#core.epochs.epochAt(this.#offset)
   }
 
-  #next(): ScrubCursor | null {
+  #nextCursor(): ScrubCursor | null {
     if (this.#offset >= this.#flushedEnd) return null
     const { baseOffset, sealedAtMs, revision } = this.#segment
-    const isRead = this.#position >= this.#segmentSizeBytes
-    if (isRead && this.#offset !== this.#segmentEndOffset)
+    const isAtSegmentEnd = this.#position >= this.#segmentSizeBytes
+    if (isAtSegmentEnd && this.#offset !== this.#segmentEndOffset)
       throw this.#corruption(`the segment ends before offset ${this.#segmentEndOffset}`)
     const truncationCount = this.#truncationCount
     // After a sealed segment the scrub moves to the next one. In the active segment it continues at the same position.
-    if (isRead && sealedAtMs !== null) {
+    if (isAtSegmentEnd && sealedAtMs !== null) {
       return { segmentBaseOffset: this.#offset, offset: this.#offset, position: 0, truncationCount, revision: 0 }
     }
     return { segmentBaseOffset: baseOffset, offset: this.#offset, position: this.#position, truncationCount, revision }

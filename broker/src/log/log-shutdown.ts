@@ -25,7 +25,7 @@ export function closeLog(core: LogCore, checkpointer: Checkpointer, writer: LogW
 /** See PartitionLog.delete. */
 export async function deleteLog(core: LogCore, checkpointer: Checkpointer, writer: LogWriter): Promise<void> {
   await core.steps.run(() => releaseResources(core, checkpointer, writer))
-  if (!checkpointer.isDirectoryStarted) return
+  if (!checkpointer.hasBegunCreatingDirectory) return
   const renamed = core.directory + DELETED_DIRECTORY_SUFFIX
   await core.fileSystem.removeDirectory(renamed)
   await core.fileSystem.rename(core.directory, renamed)

@@ -33,13 +33,13 @@ export interface OpenTransaction {
 
 interface EndedTransaction extends OpenTransaction {
   readonly markerOffset: number
-  /** Null if the transaction was committed, or is known to be in a segment's index already. */
+  /** The entry for the aborted-transaction index. Null after a commit, or if a segment's index has it already. */
   readonly aborted: AbortedTransaction | null
 }
 
 const NOT_ENDED = -1
 
-/** A log creates its instance at its first transactional batch, because most logs have no transactions. */
+/** A log creates this object only at its first transactional batch, because most logs have no transactions. */
 export class LogTransactions {
   /** By producer id. */
   #open = new Map<number, OpenTransaction>()
@@ -133,7 +133,7 @@ export class LogTransactions {
   }
 
   /** The transactions to store in a checkpoint; recovery rereads the batches from `scanOffset` on. */
-  stored(scanOffset: number): readonly StoredTransaction[] {
+  toStored(scanOffset: number): readonly StoredTransaction[] {
     const ended = this.#ended.map((each) => {
       return { ...each, endedAt: each.markerOffset < scanOffset ? each.markerOffset : NOT_ENDED }
     })
@@ -141,7 +141,12 @@ export class LogTransactions {
     return [...ended, ...open]
       .filter(({ firstOffset }) => firstOffset < scanOffset)
       .sort((left, right) => left.firstOffset - right.firstOffset)
-      .map(({ producerId, producerEpoch, firstOffset, endedAt }) => [producerId, producerEpoch, firstOffset, endedAt])
+      .map(({ producerId, producerEpoch, firstOffset, endedAt: storedMarkerOffset }) => [
+        producerId,
+        producerEpoch,
+        firstOffset,
+        storedMarkerOffset,
+      ])
   }
 
   /** Opens a transaction for a data batch, unless its producer already has one. */

@@ -21,7 +21,7 @@ export class LogTrimming {
 
   /** Deletes all segments below the new log start, which must be flushed and at or below the high watermark. */
   deleteTo(logStartOffset: Offset): Promise<RetentionResult> {
-    return this.#core.steps.run(() => this.#deleteTo(logStartOffset))
+    return this.#core.steps.run(() => this.#deleteBelowIfNeeded(logStartOffset))
   }
 
   /**
@@ -32,7 +32,7 @@ export class LogTrimming {
     const core = this.#core
     return core.steps.run(async () => {
       core.assertReadable()
-      if (!core.deletions.isDue(committedEnd)) return this.#deleteTo(core.logStartOffset)
+      if (!core.deletions.isDue(committedEnd)) return this.#deleteBelowIfNeeded(core.logStartOffset)
       return this.#deleteBelow(toOffset(Math.max(core.logStartOffset, core.deletions.takeDue(committedEnd))))
     })
   }
@@ -59,16 +59,16 @@ export class LogTrimming {
       const { firstAppendMs } = core.activeSegment
       const tooOld = firstAppendMs !== null && nowMs - firstAppendMs >= core.config.segmentMaxAgeMs
       if (tooOld || start === core.writtenEndOffset) await this.#rollUnlessDiskFull()
-      return this.#deleteTo(toOffset(Math.min(start ?? core.logStartOffset, core.activeSegment.baseOffset)))
+      return this.#deleteBelowIfNeeded(toOffset(Math.min(start ?? core.logStartOffset, core.activeSegment.baseOffset)))
     })
   }
 
   /** Whether the leader's log start could make retention delete more, and is therefore worth requesting. */
   dependsOnLeader(nowMs: number, highWatermark: Offset): boolean {
     const { segments, config } = this.#core
-    const startIf = (leaderStart: number): number | null =>
+    const startFor = (leaderStart: number): number | null =>
       retentionStart(segments, config, nowMs, highWatermark, leaderStart)
-    return startIf(highWatermark) !== startIf(0)
+    return startFor(highWatermark) !== startFor(0)
   }
 
   /** Starts a new segment. If the disk is full, does nothing: the active segment stays until older ones are deleted. */
@@ -89,7 +89,7 @@ export class LogTrimming {
     return isCommitted && controlRuns.visibleEnd(writtenEndOffset) <= deletions.deletedEnd
   }
 
-  async #deleteTo(logStartOffset: Offset): Promise<RetentionResult> {
+  async #deleteBelowIfNeeded(logStartOffset: Offset): Promise<RetentionResult> {
     const core = this.#core
     core.assertReadable()
     invariant(logStartOffset <= core.flushedEndOffset, () => `deletion up to ${logStartOffset}, which is not durable`)
@@ -112,15 +112,15 @@ export class LogTrimming {
     // point.
     core.epochs.dropBelow(toOffset(Math.min(logStartOffset, this.#checkpointer.scanOffset)))
     const freed = await this.#writer.guard(() => this.#removeFiles())
-    this.#writer.probe()
+    this.#writer.retryAfterDiskFull()
     return { logStartOffset, ...freed }
   }
 
   /**
    * Writes a checkpoint without the removed segments, then deletes their files.
    *
-   * The checkpoint needs a block or two. If the disk is full, the indexes of the removed segments are deleted first. If
-   * that does not free enough, the call fails and may be repeated later.
+   * Writing the checkpoint takes one or two free disk blocks. If the disk is full, the indexes of the removed segments
+   * are deleted first. If that does not free enough, the call fails and may be repeated later.
    */
   async #removeFiles(): Promise<Omit<RetentionResult, 'logStartOffset'>> {
     const core = this.#core

@@ -12,7 +12,10 @@ import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import { Segment, scanFrom } from './segment.ts'
 
-/** @param endOffset a batch boundary in the log. If it is below the written end, all written batches must be synced. */
+/**
+ * Removes all batches at or after `endOffset`.
+ * @param endOffset a batch boundary in the log. If it is below the written end, all written batches must be synced.
+ */
 export async function truncateLog(core: LogCore, checkpointer: Checkpointer, endOffset: Offset): Promise<void> {
   invariant(endOffset >= core.logStartOffset, () => `truncation to ${endOffset}, below the log start`)
   core.tail.truncateTo(endOffset)
@@ -24,14 +27,14 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
   core.cleanedEnd = toOffset(Math.min(core.cleanedEnd, endOffset))
   core.truncationCount++
   if (endOffset >= core.writtenEndOffset) {
-    // A snapshot may cover batches that were not written yet. It must go, because their offsets will be reused.
+    // A snapshot may cover batches that were not written yet. Remove it, because their offsets will be reused.
     if (await checkpointer.snapshots.removeBeyond(endOffset)) await core.fileSystem.syncDirectory(core.directory)
     return
   }
   const index = core.segmentIndexAt(endOffset)
   const segment = core.segments[index]!
   const removed = core.segments.slice(index + 1)
-  const kept = await readKept(core, segment, endOffset)
+  const kept = await readKeptBatches(core, segment, endOffset)
   core.segments = core.segments.slice(0, index + 1)
   core.writtenEndOffset = endOffset
   core.flushedEndOffset = toOffset(Math.min(core.flushedEndOffset, endOffset))
@@ -61,7 +64,7 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
  * Reads the batches between the last index entry below `endOffset` and `endOffset`. The caller rewinds the segment to
  * that entry and adds these batches again.
  */
-async function readKept(
+async function readKeptBatches(
   core: LogCore,
   segment: Segment,
   endOffset: Offset,
@@ -87,7 +90,7 @@ async function readKept(
 
 /**
  * Empties the log and resets it to `startOffset`.
- * @param previous epoch of the batch before it; null if unknown.
+ * @param previous the epoch of the batch before `startOffset`; null if unknown.
  */
 export async function resetLog(
   core: LogCore,
@@ -96,14 +99,14 @@ export async function resetLog(
   previous: EpochEntry | null,
 ): Promise<void> {
   const removed = [...core.undeletedSegments.splice(0), ...core.segments]
-  const fresh = Segment.empty(core.directory, startOffset, core.openFiles)
+  const newSegment = Segment.empty(core.directory, startOffset, core.openFiles)
   const scan = scanFrom(startOffset)
   core.tail.clear()
   core.epochs.reset(previous === null ? [] : [previous])
   core.controlRuns.truncateTo(toOffset(0))
   core.deletions.truncateTo(0)
   core.transactions = null
-  core.segments = [fresh]
+  core.segments = [newSegment]
   core.resetCount++
   core.cleanedEnd = toOffset(0)
   core.logStartOffset = startOffset
@@ -115,7 +118,7 @@ export async function resetLog(
   for (const segment of removed.toReversed()) await removeSegment(core, segment)
   await checkpointer.snapshots.removeBeyond(-1)
   await core.retryWhileFull(async () => {
-    await core.openFiles.create(fresh.logPath)
+    await core.openFiles.create(newSegment.logPath)
     await checkpointer.write(scan, core.segments, null)
   })
 }

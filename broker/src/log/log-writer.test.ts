@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
 import { keyedBatch } from '../testing/batches.ts'
 import { COMPACTION_CONFIG } from '../testing/compacted-log.ts'
-import { appendBatches, code, LOG_FILE, logFixture, settle } from '../testing/test-log.ts'
+import { appendBatches, errorCodeOf, flushMicrotasks, LOG_FILE, logFixture } from '../testing/test-log.ts'
 import { InlineCompactionEngine } from './compaction/compaction-work.ts'
 
 test('flushes that are requested during a sync share the next write and sync', async () => {
@@ -12,7 +12,7 @@ test('flushes that are requested during a sync share the next write and sync', a
   const release = fileSystem.holdSyncs()
   appendBatches(log, 1)
   const first = log.flush()
-  await settle()
+  await flushMicrotasks()
   const before = { ...fileSystem.counters }
   const rest = []
   for (let index = 0; index < 50; index++) {
@@ -34,11 +34,11 @@ test('a failed sync fails the log permanently: nothing is acknowledged, no sync 
   await log.flush()
   appendBatches(log, 1)
   fileSystem.failNextDatasync()
-  assert.equal(await code(log.flush()), 'LOG_IO_FAILED')
+  assert.equal(await errorCodeOf(log.flush()), 'LOG_IO_FAILED')
   const { syncs } = fileSystem.counters
-  assert.equal(await code(log.flush()), 'LOG_IO_FAILED')
+  assert.equal(await errorCodeOf(log.flush()), 'LOG_IO_FAILED')
   assert.throws(() => appendBatches(log, 1), { code: 'LOG_IO_FAILED' })
-  assert.equal(await code(log.truncateTo(toOffset(1))), 'LOG_IO_FAILED')
+  assert.equal(await errorCodeOf(log.truncateTo(toOffset(1))), 'LOG_IO_FAILED')
   assert.equal(log.flushedEndOffset, 2)
   assert.equal((await log.read(toOffset(0), log.logEndOffset, 1e6)).nextOffset, 2)
   await log.close()
@@ -54,7 +54,7 @@ test('after a failed sync, recovery rewrites the batches before it treats them a
   await log.flush()
   appendBatches(log, 3)
   self.fileSystem.failNextDatasync()
-  assert.equal(await code(log.flush()), 'LOG_IO_FAILED')
+  assert.equal(await errorCodeOf(log.flush()), 'LOG_IO_FAILED')
   // The process restarts. The page cache still has the batches and marks them as clean.
   self.fileSystem = self.fileSystem.kill()
   assert.equal((await open()).flushedEndOffset, 5)
@@ -71,14 +71,14 @@ test('batches that a start has scanned count as durable: the next start reports 
   // Three more batches are in the page cache when the process exits, and were not acknowledged.
   const [third] = appendBatches(log, 3)
   self.fileSystem.failNextDatasync()
-  await code(log.flush())
+  await errorCodeOf(log.flush())
   self.fileSystem = self.fileSystem.kill()
   assert.equal((await open()).flushedEndOffset, 5)
   self.fileSystem = self.fileSystem.kill()
   const file = await self.fileSystem.open(LOG_FILE)
   await file.truncate((await file.size()) - third!.length)
   await file.close()
-  assert.equal(await code(open()), 'LOG_SEGMENT_CORRUPT')
+  assert.equal(await errorCodeOf(open()), 'LOG_SEGMENT_CORRUPT')
 })
 
 test('a large group is written during the sync of the previous one, and synced next', async () => {
@@ -87,15 +87,15 @@ test('a large group is written during the sync of the previous one, and synced n
   const release = fileSystem.holdSyncs()
   appendBatches(log, 1)
   const first = log.flush()
-  await settle()
+  await flushMicrotasks()
   appendBatches(log, 3)
   const second = log.flush()
-  await settle()
+  await flushMicrotasks()
   assert.equal(log.writtenEndOffset, 4)
   assert.equal(log.flushedEndOffset, 0)
   appendBatches(log, 3)
   const third = log.flush()
-  await settle()
+  await flushMicrotasks()
   assert.equal(log.writtenEndOffset, 4)
   const { syncs } = fileSystem.counters
   release()
@@ -112,10 +112,10 @@ test('a sync that fails during a write fails the log; the write is not acknowled
   const release = fileSystem.holdSyncs()
   fileSystem.failNextDatasync()
   appendBatches(log, 1)
-  const first = code(log.flush())
-  await settle()
+  const first = errorCodeOf(log.flush())
+  await flushMicrotasks()
   appendBatches(log, 3)
-  const second = code(log.flush())
+  const second = errorCodeOf(log.flush())
   release()
   assert.deepEqual([await first, await second], ['LOG_IO_FAILED', 'LOG_IO_FAILED'])
   assert.equal(log.flushedEndOffset, 0)
@@ -129,16 +129,16 @@ test('if the disk fills up during a sync, synced batches are acknowledged and th
   const release = fileSystem.holdSyncs()
   appendBatches(log, 1)
   const first = log.flush()
-  await settle()
+  await flushMicrotasks()
   const sizeBytes = fileSystem.contentOf(LOG_FILE).length
   fileSystem.diskFullAfterBytes(150)
   const waiting = appendBatches(log, 3)
   const second = log.flush()
-  await settle()
+  await flushMicrotasks()
   assert.equal(fileSystem.contentOf(LOG_FILE).length, sizeBytes)
   release()
   assert.equal(await first, 1)
-  await settle()
+  await flushMicrotasks()
   assert.deepEqual(states, ['disk-full'])
   fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
   runTimers()
@@ -156,14 +156,14 @@ test('on a full disk appends fail, pending batches wait, and the log resumes whe
   fileSystem.diskFullAfterBytes(30)
   const waiting = appendBatches(log, 2)
   const flushed = log.flush()
-  await settle()
+  await flushMicrotasks()
   assert.deepEqual(states, ['disk-full'])
   assert.equal(fileSystem.contentOf(LOG_FILE).length, sizeBytes)
   assert.throws(() => appendBatches(log, 1), { code: 'LOG_DISK_FULL' })
   assert.equal((await log.read(toOffset(0), toOffset(3), 1e6)).nextOffset, 3)
   fileSystem.diskFullAfterBytes(0)
   runTimers()
-  await settle()
+  await flushMicrotasks()
   assert.equal(log.flushedEndOffset, 3)
   fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
   runTimers()
@@ -185,7 +185,7 @@ test('a flush that waits for disk space completes, even if compaction was the fi
   fileSystem.diskFullAfterBytes(0)
   push()
   const flushed = log.flush()
-  await settle()
+  await flushMicrotasks()
   assert.deepEqual(states, ['disk-full'])
   fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
   const report = await log.compact({
@@ -193,7 +193,7 @@ test('a flush that waits for disk space completes, even if compaction was the fi
     config: COMPACTION_CONFIG,
     committedEnd: toOffset(10),
     replicatedEnd: 10,
-    remembered: new Set(),
+    trackedBaseOffsets: new Set(),
     mapBytesMax: 1 << 20,
     throttle: async () => undefined,
     isReplicated: () => true,
@@ -211,7 +211,7 @@ test('a close on a full disk drops pending batches, and no acknowledged ones', a
   await log.flush()
   fileSystem.diskFullAfterBytes(30)
   appendBatches(log, 2)
-  const flushed = code(log.flush())
+  const flushed = errorCodeOf(log.flush())
   await log.close()
   assert.equal(await flushed, 'LOG_DISK_FULL')
   fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)

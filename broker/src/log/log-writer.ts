@@ -9,7 +9,7 @@
  * their write).
  * Invariant: after a failed write or sync, nothing is acknowledged and no sync is retried. The only exception is a
  * write that failed for lack of disk space, file handles or memory: it is retried after its bytes were truncated.
- * Steps run one at a time in `core.steps`.
+ * A *step* is a task in the serial queue `core.steps`, so steps never overlap.
  */
 import { InvariantError, type Offset, toOffset } from '@stratalog/proto'
 import { lastOffsetOf } from '@stratalog/proto/records'
@@ -38,15 +38,15 @@ export class LogWriter {
    */
   #activeLease: FileLease | null = null
   /** Whether a write to the active file is in flight. */
-  #writing = false
+  #isWriting = false
   /** Whether a step is waiting for a sync, during which the next group may be written. */
-  #syncing = false
+  #isSyncing = false
   /** The write that runs during the sync; resolves to null if it succeeds. */
   #parallelWrite: Promise<{ readonly error: unknown } | null> | null = null
   #backgroundSync: Promise<void> | null = null
   /** Whether a failed write was truncated without a sync, so that its bytes could reappear after a power loss. */
   #hasUnsyncedTruncation = false
-  /** Whether the active file was synced since the log was opened. */
+  /** Whether the active file was synced since the log was opened, which makes a truncation by recovery durable. */
   #isLengthDurable = false
   #cancelTimer: (() => void) | null = null
 
@@ -69,27 +69,27 @@ export class LogWriter {
 
   /** Starts writing pending batches, unless a write is running or waits for disk space. */
   wake(): void {
-    if (this.#syncing) this.#writeDuringSync()
+    if (this.#isSyncing) this.#writeDuringSync()
     if (this.#isWriteLoopRunning || this.#core.state.kind !== 'open') return
     this.#isWriteLoopRunning = true
     void this.#runWriteLoop()
   }
 
   /** Retries a write after the disk was full. Called by a timer and after segments were deleted. */
-  probe(): void {
+  retryAfterDiskFull(): void {
     if (this.#isWriteLoopRunning || this.#core.state.kind !== 'disk-full') return
     this.#isWriteLoopRunning = true
     void this.#runWriteLoop()
   }
 
   /** Rejects flushes that wait for truncated offsets. */
-  supersede(truncatedTo: Offset): void {
+  rejectFlushesBeyond(truncatedTo: Offset): void {
     const superseded = this.#waiters.filter((waiter) => waiter.targetOffset > truncatedTo)
     this.#waiters = this.#waiters.filter((waiter) => waiter.targetOffset <= truncatedTo)
     for (const waiter of superseded) waiter.reject(new LogFlushSupersededError(waiter.targetOffset, truncatedTo))
   }
 
-  /** Runs in a step: writes and syncs everything. Errors: LOG_IO_FAILED, LOG_DISK_FULL. */
+  /** Writes and syncs all pending batches. Must run in a step. Errors: LOG_IO_FAILED, LOG_DISK_FULL. */
   async drain(): Promise<void> {
     await this.guard(async () => {
       while (this.#core.tail.pendingCount > 0) await this.#writeGroup()
@@ -99,7 +99,7 @@ export class LogWriter {
   }
 
   /**
-   * Runs in a step, before batches are removed: ends background syncs and releases the active file.
+   * Stops background syncs and releases the active file. Must run in a step, before batches are removed.
    *
    * @param syncsFirst false if the file is about to be deleted. Otherwise it must be true, because a write-back
    * error may be lost once the file is closed.
@@ -112,13 +112,13 @@ export class LogWriter {
     this.#releaseActive()
   }
 
-  /** Runs in a step: drains, then moves the checkpoint to the log end. */
+  /** Drains, then moves the checkpoint to the log end. Must run in a step. */
   async checkpoint(): Promise<void> {
     await this.drain()
     await this.guard(() => this.#checkpointer.checkpoint())
   }
 
-  /** Runs in a step: drains, then begins a new segment unless the active one is empty. */
+  /** Drains, then begins a new segment unless the active one is empty. Must run in a step. */
   async roll(): Promise<void> {
     await this.drain()
     if (this.#core.activeSegment.sizeBytes > 0) await this.guard(() => this.#roll())
@@ -180,14 +180,14 @@ export class LogWriter {
     if (this.#backgroundSync !== null) await this.#backgroundSync
     if (core.state.kind === 'failed') throw core.state.error
     if (core.flushedEndOffset === core.writtenEndOffset) return
-    this.#syncing = true
+    this.#isSyncing = true
     this.#writeDuringSync()
     let parallelWrite: { readonly error: unknown } | null = null
     try {
       await this.#syncActive()
       this.#resolveWaiters()
     } finally {
-      this.#syncing = false
+      this.#isSyncing = false
       parallelWrite = await this.#parallelWrite
       this.#parallelWrite = null
     }
@@ -217,7 +217,7 @@ export class LogWriter {
     const active = core.activeSegment
     this.#activeLease ??= await core.openFiles.acquire(active.logPath)
     const { file } = this.#activeLease
-    this.#writing = true
+    this.#isWriting = true
     try {
       if (sizeBytes <= core.config.inlineWriteBytesMax) file.writeSync(group, active.sizeBytes)
       else await file.write(group, active.sizeBytes)
@@ -231,7 +231,7 @@ export class LogWriter {
       }
       throw error
     } finally {
-      this.#writing = false
+      this.#isWriting = false
     }
     const nowMs = core.options.clock.nowMs()
     for (const batch of group) active.addBatch(batch, 0, core.config.indexIntervalBytes, nowMs)
@@ -307,7 +307,7 @@ export class LogWriter {
     core.flushedEndOffset = writtenEndOffset
     core.options.listener?.onFlushed?.(writtenEndOffset)
     await this.#checkpointer.writeRecoveryPoint()
-    if (core.flushedEndOffset === core.writtenEndOffset && !this.#writing) this.#releaseActive()
+    if (core.flushedEndOffset === core.writtenEndOffset && !this.#isWriting) this.#releaseActive()
   }
 
   #releaseActive(): void {
@@ -350,7 +350,8 @@ export class LogWriter {
   }
 
   /**
-   * Runs an operation of a step. Its I/O errors change the log's state: `disk-full` after a shortage, else `failed`.
+   * Runs an I/O operation. If it fails, the log's state becomes `disk-full` for a lack of disk space, file handles or
+   * memory, and `failed` for any other I/O error.
    */
   async guard<T>(operation: () => Promise<T>): Promise<T> {
     try {
@@ -358,19 +359,19 @@ export class LogWriter {
     } catch (error) {
       if (error instanceof InvariantError || error instanceof LogIoError || error instanceof LogDiskFullError)
         throw error
-      throw shortageOf(error) === null ? this.#fail(error) : this.#diskFull(error)
+      throw shortageOf(error) === null ? this.#fail(error) : this.#enterDiskFull(error)
     }
   }
 
-  #diskFull(cause: unknown): LogDiskFullError {
+  #enterDiskFull(cause: unknown): LogDiskFullError {
     const core = this.#core
     const error = new LogDiskFullError(core.activeSegment.logPath, cause)
     core.setState({ kind: 'disk-full', error })
     this.#cancelTimer?.()
     this.#cancelTimer = core.options.clock.schedule(core.config.diskFullRetryMs, () => {
       this.#cancelTimer = null
-      this.probe()
-      // The probe and the background sync share one timer. A write that succeeded before this probe could therefore not
+      this.retryAfterDiskFull()
+      // The retry and the background sync share one timer. A write that succeeded before this retry could therefore not
       // schedule its sync.
       if (core.state.kind === 'open' && core.flushedEndOffset < core.writtenEndOffset) this.#syncInBackground()
     })

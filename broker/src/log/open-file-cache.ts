@@ -20,9 +20,9 @@ export interface OpenFileCacheOptions {
 interface Entry {
   readonly path: string
   readonly opening: Promise<FileHandle>
-  leases: number
+  leaseCount: number
   /** Whether the file is closed when its last lease is released. */
-  forgotten: boolean
+  isInvalidated: boolean
   /** Its neighbours in IdleFiles. */
   older: Entry | null
   newer: Entry | null
@@ -49,16 +49,16 @@ export class OpenFileCache {
     this.indexes = new IndexCache(options.fileSystem, options.indexBytesMax ?? 32 * 1024 * 1024)
   }
 
-  /** Excludes files that are being closed. */
+  /** The number of open files, excluding those that are being closed. */
   get openCount(): number {
     return this.#entries.size
   }
 
-  /** Opens the file for reading and writing if needed. Errors: those of FileSystem.open. */
+  /** Leases the file, and opens it for reading and writing if needed. Fails if `FileSystem.open` does. */
   async acquire(path: string, options: { create?: boolean } = {}): Promise<FileLease> {
-    const known = this.#entries.get(path)
-    const entry = known ?? this.#open(path, options.create ?? false)
-    if (known !== undefined && known.leases++ === 0) this.#idle.remove(known)
+    const cached = this.#entries.get(path)
+    const entry = cached ?? this.#open(path, options.create ?? false)
+    if (cached !== undefined && cached.leaseCount++ === 0) this.#idle.remove(cached)
     try {
       const file = await entry.opening
       let released = false
@@ -97,16 +97,16 @@ export class OpenFileCache {
     const entry = this.#entries.get(path)
     if (entry === undefined) return
     this.#entries.delete(path)
-    entry.forgotten = true
-    if (entry.leases > 0) return
+    entry.isInvalidated = true
+    if (entry.leaseCount > 0) return
     this.#idle.remove(entry)
     this.#close(entry)
   }
 
   /** As {@link invalidate}, for all files and indexes of a directory, because another directory may take its name. */
-  forgetDirectory(directory: string): void {
+  invalidateDirectory(directory: string): void {
     for (const path of [...this.#entries.keys()]) if (dirname(path) === directory) this.invalidate(path)
-    this.indexes.forgetDirectory(directory)
+    this.indexes.invalidateDirectory(directory)
   }
 
   /** Closes all files without a lease, to free file handles. */
@@ -122,16 +122,16 @@ export class OpenFileCache {
 
   #open(path: string, create: boolean): Entry {
     const opening = this.#fileSystem.open(path, { create })
-    const entry: Entry = { path, opening, leases: 1, forgotten: false, older: null, newer: null }
+    const entry: Entry = { path, opening, leaseCount: 1, isInvalidated: false, older: null, newer: null }
     this.#entries.set(path, entry)
     this.#evict()
     return entry
   }
 
   #release(entry: Entry): void {
-    entry.leases--
-    if (entry.leases > 0) return
-    if (entry.forgotten) {
+    entry.leaseCount--
+    if (entry.leaseCount > 0) return
+    if (entry.isInvalidated) {
       this.#close(entry)
       return
     }
@@ -190,43 +190,43 @@ class IndexCache {
   readonly #files = new Map<string, Buffer>()
   #sizeBytes = 0
   /** Incremented by {@link invalidate}, because a load that began earlier may have read a replaced file. */
-  #forgetCount = 0
+  #invalidationCount = 0
 
   constructor(fileSystem: FileSystem, bytesMax: number) {
     this.#fileSystem = fileSystem
     this.#bytesMax = bytesMax
   }
 
-  /** Empty if the file is missing. Callers must not change the bytes. */
+  /** Returns the file's contents, which are empty if the file is missing. Callers must not change the bytes. */
   async load(path: string): Promise<Buffer> {
-    const known = this.#files.get(path)
-    if (known !== undefined) {
+    const cached = this.#files.get(path)
+    if (cached !== undefined) {
       this.#files.delete(path)
-      this.#files.set(path, known)
-      return known
+      this.#files.set(path, cached)
+      return cached
     }
-    const forgetCount = this.#forgetCount
+    const invalidationCount = this.#invalidationCount
     const bytes = (await readIfExists(this.#fileSystem, path)) ?? Buffer.alloc(0)
-    if (forgetCount === this.#forgetCount) this.#put(path, bytes)
+    if (invalidationCount === this.#invalidationCount) this.#put(path, bytes)
     return bytes
   }
 
   /** Invalidates the cached file, so that the next {@link load} reads it again. */
   invalidate(path: string): void {
-    this.#forgetCount++
+    this.#invalidationCount++
     this.#drop(path)
   }
 
   #drop(path: string): void {
-    const known = this.#files.get(path)
-    if (known === undefined) return
+    const cached = this.#files.get(path)
+    if (cached === undefined) return
     this.#files.delete(path)
-    this.#sizeBytes -= known.length
+    this.#sizeBytes -= cached.length
   }
 
   /** As {@link invalidate}, for all files of a directory. */
-  forgetDirectory(directory: string): void {
-    this.#forgetCount++
+  invalidateDirectory(directory: string): void {
+    this.#invalidationCount++
     for (const path of [...this.#files.keys()]) if (dirname(path) === directory) this.#drop(path)
   }
 

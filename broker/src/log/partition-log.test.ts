@@ -9,7 +9,7 @@ import { Semaphore } from '../runtime/semaphore.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { dataBatch, leaderChangeBatch, markerBatch } from '../testing/batches.ts'
 import { readAll } from '../testing/log-model.ts'
-import { appendBatches, code, DIRECTORY, LOG_FILE, logFixture, settle } from '../testing/test-log.ts'
+import { appendBatches, DIRECTORY, errorCodeOf, flushMicrotasks, LOG_FILE, logFixture } from '../testing/test-log.ts'
 import { DEFAULT_LOG_CONFIG } from './log-config.ts'
 import type { PartitionLogOptions } from './log-core.ts'
 import { LogError } from './log-errors.ts'
@@ -59,8 +59,8 @@ test('a sync that ends after a truncation does not acknowledge batches appended 
   await log.flush()
   const release = fileSystem.holdSyncs()
   appendBatches(log, 3)
-  const overtaken = code(log.flush())
-  await settle()
+  const overtaken = errorCodeOf(log.flush())
+  await flushMicrotasks()
   assert.equal(log.writtenEndOffset, 7)
   const truncated = log.truncateTo(toOffset(3))
   assert.equal(await overtaken, 'LOG_FLUSH_SUPERSEDED')
@@ -71,7 +71,7 @@ test('a sync that ends after a truncation does not acknowledge batches appended 
   const releaseAgain = fileSystem.holdSyncs()
   appendBatches(log, 5, 50, 2)
   const flushed = log.flush()
-  await settle()
+  await flushMicrotasks()
   assert.equal(log.flushedEndOffset, 3)
   releaseAgain()
   assert.equal(await flushed, 8)
@@ -88,7 +88,7 @@ test('after a crash an interrupted truncation is complete or has not happened', 
     subject.fileSystem = closed.kill()
     const cut = await subject.open({ segmentBytesMax: 600 })
     subject.fileSystem.stopAtOperation(stop)
-    await code(cut.truncateTo(toOffset(7)))
+    await errorCodeOf(cut.truncateTo(toOffset(7)))
     const { stopped } = subject.fileSystem
     subject.fileSystem = subject.fileSystem.crash({ keep: 'all' })
     ends.add((await subject.open()).logEndOffset)
@@ -110,11 +110,11 @@ test('after a crash during a truncation it is still known which transactions wer
     subject.fileSystem = written.kill()
     const cut = await subject.open()
     subject.fileSystem.stopAtOperation(stop)
-    await code(cut.truncateTo(toOffset(6)))
+    await errorCodeOf(cut.truncateTo(toOffset(6)))
     isStopped = subject.fileSystem.stopped
     subject.fileSystem = subject.fileSystem.kill()
     const { transactions, logEndOffset } = await subject.open()
-    const aborted = await transactions.aborted(toOffset(0), logEndOffset)
+    const aborted = await transactions.abortedTransactions(toOffset(0), logEndOffset)
     assert.deepEqual(aborted, [{ producerId: 7, firstOffset: 0, lastOffset: 1 }], `stopped at operation ${stop}`)
   }
 })
@@ -162,7 +162,7 @@ test('reads: whole batches from the one that holds the offset, never the end off
   const two = await log.read(toOffset(0), toOffset(100), 2 * batchBytes + 10)
   assert.equal(two.nextOffset, 6)
   assert.equal((await log.read(toOffset(120), toOffset(120), 100)).sizeBytes, 0)
-  assert.equal(await code(log.read(toOffset(121), toOffset(200), 100)), 'LOG_OFFSET_OUT_OF_RANGE')
+  assert.equal(await errorCodeOf(log.read(toOffset(121), toOffset(200), 100)), 'LOG_OFFSET_OUT_OF_RANGE')
 })
 
 test('a read from a file includes its last batch if that fits', async () => {
@@ -276,7 +276,7 @@ test('retention by age and size takes whole segments, none above the high waterm
   assert.equal((await log.enforceRetention(nowMs, toOffset(first!.endOffset - 1))).segmentCount, 0)
   const taken = await log.enforceRetention(nowMs, log.logEndOffset)
   assert.deepEqual({ ...taken }, { logStartOffset: second!.baseOffset, segmentCount: 1, sizeBytes: first!.sizeBytes })
-  assert.equal(await code(log.read(toOffset(0), toOffset(20), 100)), 'LOG_OFFSET_OUT_OF_RANGE')
+  assert.equal(await errorCodeOf(log.read(toOffset(0), toOffset(20), 100)), 'LOG_OFFSET_OUT_OF_RANGE')
   log.updateConfig({ ...DEFAULT_LOG_CONFIG, ...config, retentionMs: -1, retentionBytes: 700 })
   await log.enforceRetention(1_100, log.logEndOffset)
   assert.ok(log.sizeBytes >= 700 && log.sizeBytes < 700 + 600)
@@ -344,7 +344,7 @@ test('a read that finds corruption reports it to the listener, and other offsets
   await log.close()
   subject.fileSystem.flipBit(LOG_FILE, batches[0]!.length + 80)
   const again = await subject.open()
-  assert.equal(await code(again.read(toOffset(1), toOffset(3), 1e6)), 'LOG_SEGMENT_CORRUPT')
+  assert.equal(await errorCodeOf(again.read(toOffset(1), toOffset(3), 1e6)), 'LOG_SEGMENT_CORRUPT')
   assert.deepEqual(subject.corruptions, ['CRC-32C does not match'])
   assert.deepEqual((await again.read(toOffset(0), toOffset(1), 1e6)).bytes, batches[0])
   assert.deepEqual((await again.read(toOffset(2), toOffset(3), 1e6)).bytes, batches[2])
@@ -357,8 +357,8 @@ test('calls of a closed log fail with LOG_CLOSED', async () => {
   await log.close()
   await log.close()
   assert.throws(() => appendBatches(log, 1), { code: 'LOG_CLOSED' })
-  assert.equal(await code(log.flush()), 'LOG_CLOSED')
-  assert.equal(await code(log.read(toOffset(0), toOffset(1), 10)), 'LOG_CLOSED')
+  assert.equal(await errorCodeOf(log.flush()), 'LOG_CLOSED')
+  assert.equal(await errorCodeOf(log.read(toOffset(0), toOffset(1), 10)), 'LOG_CLOSED')
 })
 
 test('a log that could not be opened leaves no open file behind for a new directory of that name', async () => {

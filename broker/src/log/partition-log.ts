@@ -58,7 +58,7 @@ export class PartitionLog {
   }
 
   /**
-   * Recovers the log after a crash; creates the directory if needed.
+   * Opens the log, and recovers it after a crash. Creates the directory if needed.
    *
    * Reads a few small files and, after a crash, at most what was written since the last checkpoint; sealed segments are
    * not opened. Errors: LOG_SEGMENT_CORRUPT (the partition must not serve), LOG_IO_FAILED.
@@ -77,7 +77,7 @@ export class PartitionLog {
       return log
     } catch (error) {
       // The caller may rename the directory and create another with its name.
-      options.openFiles.forgetDirectory(options.directory)
+      options.openFiles.invalidateDirectory(options.directory)
       if (error instanceof LogError || error instanceof InvariantError) throw error
       throw new LogIoError(options.directory, 'open', core.flushedEndOffset, error)
     }
@@ -106,7 +106,7 @@ export class PartitionLog {
     return offset < readableFrom && controlRuns.visibleEnd(readableFrom) <= offset ? readableFrom : offset
   }
 
-  /** Exclusive. */
+  /** The offset at which the next batch is appended. */
   get logEndOffset(): Offset {
     return this.#core.logEndOffset
   }
@@ -260,7 +260,7 @@ export class PartitionLog {
 
   /**
    * Splits `[start, end)` into pieces of about `targetBytes`; see split-points.ts. Errors: LOG_OFFSET_OUT_OF_RANGE,
-   * those of the file system, LOG_CLOSED.
+   * LOG_CLOSED, file system errors.
    */
   async splits(start: number, end: number, targetBytes: number): Promise<LogSplit[]> {
     const core = this.#core
@@ -332,6 +332,7 @@ export class PartitionLog {
     return new LogTrimming(this.#core, this.#checkpointer, this.#writer)
   }
 
+  /** See {@link LogTrimming.deleteTo}. */
   deleteTo(logStartOffset: Offset): Promise<RetentionResult> {
     return this.#trimming().deleteTo(logStartOffset)
   }
@@ -347,7 +348,7 @@ export class PartitionLog {
    * @returns whether that changed anything.
    */
   deleteRecords(beforeOffset: number): boolean {
-    return this.#core.deletions.takeEffect(beforeOffset)
+    return this.#core.deletions.applyDeletion(beforeOffset)
   }
 
   /** Whether {@link executeDeletions} has anything to do. */
@@ -355,10 +356,12 @@ export class PartitionLog {
     return this.#core.deletions.isDue(committedEnd)
   }
 
+  /** See {@link LogTrimming.executeDeletions}. */
   executeDeletions(committedEnd: Offset): Promise<RetentionResult> {
     return this.#trimming().executeDeletions(committedEnd)
   }
 
+  /** See {@link LogTrimming.enforceRetention}. */
   enforceRetention(
     nowMs: number,
     highWatermark: Offset,
@@ -368,7 +371,7 @@ export class PartitionLog {
     return this.#trimming().enforceRetention(nowMs, highWatermark, leaderStart, keptFrom)
   }
 
-  /** See {@link retentionStart}. */
+  /** The log start after retention, or null if nothing expires. See {@link retentionStart}. */
   expiredEnd(nowMs: number, highWatermark: Offset, leaderStart: number): Offset | null {
     return retentionStart(this.#core.segments, this.#core.config, nowMs, highWatermark, leaderStart)
   }
@@ -380,6 +383,7 @@ export class PartitionLog {
     return Math.max(0, expired - expiredBytes(segments, current, nowMs, highWatermark))
   }
 
+  /** Whether the leader's log start could make retention delete more. */
   dependsOnLeader(nowMs: number, highWatermark: Offset): boolean {
     return this.#trimming().dependsOnLeader(nowMs, highWatermark)
   }
@@ -392,7 +396,7 @@ export class PartitionLog {
   }
 
   /**
-   * Runs one round, see compaction.ts. One at a time; appends, flushes and reads continue.
+   * Runs one compaction round (see compaction.ts). Only one may run at a time; appends, flushes and reads continue.
    * Errors: see Compaction.run. All but LOG_IO_FAILED leave the log usable.
    */
   compact(round: CompactionRound): Promise<CompactionReport> {
@@ -418,7 +422,7 @@ export class PartitionLog {
     return this.#core.steps.run(() => this.#writer.checkpoint())
   }
 
-  /** Takes effect at the next append, roll or retention. */
+  /** Replaces the settings. They take effect at the next append, roll or retention. */
   updateConfig(config: LogConfig): void {
     this.#core.config = config
   }
@@ -428,7 +432,7 @@ export class PartitionLog {
    * make the next recovery read more. Idempotent.
    */
   async close(): Promise<void> {
-    this.#core.closing = true
+    this.#core.isClosing = true
     await this.#compactions?.stop()
     await closeLog(this.#core, this.#checkpointer, this.#writer)
   }
@@ -437,7 +441,7 @@ export class PartitionLog {
    * Deletes the directory. It is first renamed with the suffix `.deleted`, so that startup can finish after a crash.
    */
   async delete(): Promise<void> {
-    this.#core.closing = true
+    this.#core.isClosing = true
     await this.#compactions?.stop()
     await deleteLog(this.#core, this.#checkpointer, this.#writer)
   }
@@ -452,7 +456,7 @@ export class PartitionLog {
     const core = this.#core
     invariant(core.truncatingTo === null, 'two concurrent truncations')
     core.truncatingTo = endOffset
-    this.#writer.supersede(endOffset)
+    this.#writer.rejectFlushesBeyond(endOffset)
     try {
       await core.steps.run(async () => {
         core.assertReadable()

@@ -8,15 +8,15 @@ import { Segment } from './segment.ts'
 /** Errors: LOG_SEGMENT_CORRUPT if the log itself is corrupt; the index files are unchanged then. */
 export async function rebuildIndexes(segment: Segment, core: LogCore): Promise<void> {
   const { directory, openFiles, config } = core
-  const fresh = Segment.empty(directory, segment.baseOffset, openFiles)
+  const rebuilt = Segment.empty(directory, segment.baseOffset, openFiles)
   const { position, reason } = await openFiles.using(segment.logPath, (file) =>
     scanBatches(file, 0, segment.sizeBytes, (buffer, at, sizeBytes) => {
-      const fault = batchFault(buffer, at, sizeBytes, fresh.endOffset, 0)
-      if (fault === null) fresh.addBatch(buffer, at, config.indexIntervalBytes, null)
+      const fault = batchFault(buffer, at, sizeBytes, rebuilt.endOffset, 0)
+      if (fault === null) rebuilt.addBatch(buffer, at, config.indexIntervalBytes, null)
       return fault
     }),
   )
-  if (reason !== null) throw new LogSegmentCorruptError(segment.logPath, fresh.endOffset, position, reason)
-  fresh.timeIndex.maybeAppend(fresh.maxTimestamp, fresh.maxTimestampOffset)
-  await segment.replaceIndexes(fresh)
+  if (reason !== null) throw new LogSegmentCorruptError(segment.logPath, rebuilt.endOffset, position, reason)
+  rebuilt.timeIndex.maybeAppend(rebuilt.maxTimestamp, rebuilt.maxTimestampOffset)
+  await segment.replaceIndexes(rebuilt)
 }

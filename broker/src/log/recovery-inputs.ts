@@ -37,8 +37,8 @@ export interface RecoveryInputs {
   /** Empty if the file is missing. */
   readonly epochFile: Buffer
   /** Base offsets of the `.log` files, ascending. */
-  readonly logBases: readonly number[]
-  readonly indexBases: ReadonlySet<number>
+  readonly logBaseOffsets: readonly number[]
+  readonly indexBaseOffsets: ReadonlySet<number>
   readonly snapshots: StateSnapshotFiles
 }
 
@@ -51,20 +51,21 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
   const read = async (name: string): Promise<Buffer> =>
     (await readIfExists(fileSystem, join(directory, name))) ?? Buffer.alloc(0)
   const files = names.map(parseSegmentFileName).filter((file) => file !== null)
-  const logBases = files.filter((file) => file.kind === 'log').map((file) => Number(file.offset))
-  logBases.sort((left, right) => left - right)
+  const logBaseOffsets = files.filter((file) => file.kind === 'log').map((file) => Number(file.offset))
+  logBaseOffsets.sort((left, right) => left - right)
   const indexFiles = files.filter(({ kind }) => kind === 'index' || kind === 'timeindex' || kind === 'txnindex')
   const recovery = decodeRecoveryPoints(await read(RECOVERY_POINT_FILE))
-  const stored = await read(LOG_CHECKPOINT_FILE)
-  const written = decodeLogCheckpoint(stored)
+  const checkpointBytes = await read(LOG_CHECKPOINT_FILE)
+  const storedCheckpoint = decodeLogCheckpoint(checkpointBytes)
   const epochFile = await read(LEADER_EPOCH_CHECKPOINT_FILE)
   const epochs = decodeEpochCheckpoint(epochFile)
   const checkpoint =
-    written ?? (await synthesizeCheckpoint(directory, fileSystem, logBases, stored.length > 0 ? null : epochs))
-  const recoveryPoint = recovery.points.find((point) => point.generation === written?.generation) ?? null
+    storedCheckpoint ??
+    (await synthesizeCheckpoint(directory, fileSystem, logBaseOffsets, checkpointBytes.length > 0 ? null : epochs))
+  const recoveryPoint = recovery.points.find((point) => point.generation === storedCheckpoint?.generation) ?? null
   // If the checkpoint is corrupt, its generation is unknown, and the newest recovery point is the best estimate of what
   // was durable.
-  const newestPoint = written === null && stored.length > 0 ? recovery.points[0] : undefined
+  const newestPoint = storedCheckpoint === null && checkpointBytes.length > 0 ? recovery.points[0] : undefined
   const flushedEndOffset = (recoveryPoint ?? newestPoint)?.flushedEndOffset ?? 0
   return {
     checkpoint,
@@ -72,8 +73,8 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
     recoveryPoint,
     recoveryPointSequence: recovery.sequence,
     epochFile,
-    logBases,
-    indexBases: new Set(indexFiles.map((file) => Number(file.offset))),
+    logBaseOffsets,
+    indexBaseOffsets: new Set(indexFiles.map((file) => Number(file.offset))),
     snapshots: new StateSnapshotFiles(directory, fileSystem, names),
   }
 }
@@ -86,26 +87,26 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
 async function synthesizeCheckpoint(
   directory: string,
   fileSystem: FileSystem,
-  logBases: readonly number[],
+  logBaseOffsets: readonly number[],
   epochs: readonly EpochEntry[] | null,
 ): Promise<LogCheckpoint | null> {
-  const first = logBases[0]
+  const first = logBaseOffsets[0]
   if (first === undefined) return null
   const scanAll = epochs === null
-  const scanBase = scanAll ? first : logBases.at(-1)!
+  const scanBaseOffset = scanAll ? first : logBaseOffsets.at(-1)!
   const sealed: SealedSegment[] = []
-  for (const [index, baseOffset] of logBases.slice(0, scanAll ? 0 : -1).entries()) {
-    sealed.push(await describeSealedFile(directory, fileSystem, baseOffset, logBases[index + 1]!))
+  for (const [index, baseOffset] of logBaseOffsets.slice(0, scanAll ? 0 : -1).entries()) {
+    sealed.push(await describeSealedFile(directory, fileSystem, baseOffset, logBaseOffsets[index + 1]!))
   }
   return {
     version: LOG_CHECKPOINT_VERSION,
     generation: 0,
     logStartOffset: first,
-    flushedEndOffset: scanBase,
+    flushedEndOffset: scanBaseOffset,
     sealed,
-    scan: scanFrom(scanBase),
+    scan: scanFrom(scanBaseOffset),
     epochs: (epochs ?? [])
-      .filter((entry) => entry.startOffset < scanBase)
+      .filter((entry) => entry.startOffset < scanBaseOffset)
       .map((entry) => [entry.epoch, entry.startOffset] as const),
     controlRuns: [],
     redo: null,

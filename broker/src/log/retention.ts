@@ -1,4 +1,4 @@
-/** Decides which segments expire by age or size, never above the high watermark. Pure. */
+/** Decides which segments expire by age or size, never above the high watermark. Has no side effects. */
 import { type Offset, toOffset } from '@stratalog/proto'
 import type { LogConfig } from './log-config.ts'
 
@@ -48,17 +48,17 @@ export function retentionStart(
   highWatermark: Offset,
   leaderStart = 0,
 ): Offset | null {
-  let restBytes = 0
-  for (const segment of segments) restBytes += segment.sizeBytes
+  let remainingBytes = 0
+  for (const segment of segments) remainingBytes += segment.sizeBytes
   let start: Offset | null = null
   for (const segment of segments) {
     if (segment.endOffset > highWatermark || segment.sizeBytes === 0) break
     const tooOld = config.retentionMs >= 0 && nowMs - newestMs(segment, nowMs, leaderStart) > config.retentionMs
-    const tooMuch = config.retentionBytes >= 0 && restBytes - segment.sizeBytes >= config.retentionBytes
-    if (!tooOld && !tooMuch) break
+    const isOverSize = config.retentionBytes >= 0 && remainingBytes - segment.sizeBytes >= config.retentionBytes
+    if (!tooOld && !isOverSize) break
     if (segment.sealedAtMs === null && !tooOld) break
     start = toOffset(segment.endOffset)
-    restBytes -= segment.sizeBytes
+    remainingBytes -= segment.sizeBytes
   }
   return start
 }
@@ -76,6 +76,6 @@ export function expiredBytes(
 }
 
 function newestMs({ newestMs, maxTimestamp, endOffset }: RetentionSegment, nowMs: number, leaderStart: number): number {
-  const ownMs = newestMs ?? nowMs
-  return endOffset <= leaderStart ? Math.min(ownMs, maxTimestamp) : ownMs
+  const localMs = newestMs ?? nowMs
+  return endOffset <= leaderStart ? Math.min(localMs, maxTimestamp) : localMs
 }

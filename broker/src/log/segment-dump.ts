@@ -86,11 +86,12 @@ export class NotASegmentError extends Error {
 
 /**
  * Returns `path` if it is a segment file, or else the directory's segment files, sorted by base offset with `.log`
- * first. Errors: NOT_A_SEGMENT; those of the file system.
+ * first. Errors: NOT_A_SEGMENT, file system errors.
  */
 export async function segmentPaths(path: string, fileSystem: FileSystem): Promise<SegmentPath[]> {
-  const own = parseSegmentFileName(basename(path))
-  if (own !== null && own.kind !== 'snapshot') return [{ path, baseOffset: own.offset, kind: own.kind }]
+  const parsedName = parseSegmentFileName(basename(path))
+  if (parsedName !== null && parsedName.kind !== 'snapshot')
+    return [{ path, baseOffset: parsedName.offset, kind: parsedName.kind }]
   const found: SegmentPath[] = []
   for (const name of await listDirectory(path, fileSystem)) {
     const file = parseSegmentFileName(name)
@@ -140,7 +141,7 @@ export async function* dumpSegment(path: string, options: SegmentDumpOptions = {
 interface LogDumpOptions {
   readonly records: boolean
   readonly synced: SyncedState
-  /** Whether no segment follows. */
+  /** Whether this is the last segment of the log. */
   readonly isLast: boolean
 }
 

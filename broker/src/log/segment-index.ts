@@ -37,12 +37,12 @@ const TAIL_ENTRIES_MIN = 16
 const INT32_MAX = 0x7fff_ffff
 
 /** Reads a field that ascends from entry to entry. */
-type Field = (bytes: Buffer, position: number) => number
+type FieldReader = (bytes: Buffer, position: number) => number
 
 interface EntryFormat<Entry> {
   readonly kind: SegmentFileKind
   readonly sizeBytes: number
-  readonly keyOf: Field
+  readonly keyOf: FieldReader
   readonly read: (bytes: Buffer, position: number, baseOffset: number) => Entry
   readonly write: (bytes: Buffer, position: number, baseOffset: number, entry: Entry) => void
 }
@@ -76,7 +76,7 @@ class IndexFile<Entry> {
     this.#persistedCount = persistedCount
   }
 
-  /** Computed on demand: most partitions of a large cluster are idle and never need it. */
+  /** The file's path. Computed on demand, because most partitions of a large cluster are idle and never need it. */
   get path(): string {
     this.#path ??= segmentFilePath(this.#directory, this.baseOffset, this.#format.kind)
     return this.#path
@@ -92,7 +92,7 @@ class IndexFile<Entry> {
   }
 
   async allBytes(): Promise<Buffer> {
-    return Buffer.concat(await this.parts())
+    return Buffer.concat(await this.loadParts())
   }
 
   /** Writes new entries to the file, truncates it after them, and syncs. May be repeated after an error. */
@@ -116,7 +116,7 @@ class IndexFile<Entry> {
 
   /** Returns the number of trusted entries in the file, and counts them first if necessary. */
   async loadPersistedCount(): Promise<number> {
-    this.#persistedCount ??= (await this.#persistedBytes()).length / this.#format.sizeBytes
+    this.#persistedCount ??= (await this.#loadPersistedEntries()).length / this.#format.sizeBytes
     return this.#persistedCount
   }
 
@@ -126,9 +126,9 @@ class IndexFile<Entry> {
     this.#openFiles.indexes.invalidate(this.path)
   }
 
-  /** Entries of the file, then those in memory. */
-  protected async parts(): Promise<[Buffer, Buffer]> {
-    return [await this.#persistedBytes(), this.#tailBytes()]
+  /** Returns two buffers: the entries in the file, and the entries in memory. */
+  protected async loadParts(): Promise<[Buffer, Buffer]> {
+    return [await this.#loadPersistedEntries(), this.#tailBytes()]
   }
 
   protected push(entry: Entry): void {
@@ -143,19 +143,19 @@ class IndexFile<Entry> {
     this.#tailCount++
   }
 
-  /** The last entry whose key, or another field, is at most `target`, or null. */
-  protected async floorOf(target: number, fieldOf: Field = this.#format.keyOf): Promise<Entry | null> {
+  /** The last entry whose field (by default its key) is at most `target`, or null. */
+  protected async floorOf(target: number, fieldOf: FieldReader = this.#format.keyOf): Promise<Entry | null> {
     const { sizeBytes, read } = this.#format
     const isInTail = this.#tailCount > 0 && fieldOf(this.#tail, 0) <= target
-    const bytes = isInTail ? this.#tailBytes() : await this.#persistedBytes()
+    const bytes = isInTail ? this.#tailBytes() : await this.#loadPersistedEntries()
     const next = lowerBound(0, bytes.length / sizeBytes, (index) => fieldOf(bytes, index * sizeBytes) <= target)
     return next === 0 ? null : read(bytes, (next - 1) * sizeBytes, this.baseOffset)
   }
 
   /** The first entry whose field is at least `target`, or null. */
-  protected async ceilingOf(target: number, fieldOf: Field): Promise<Entry | null> {
+  protected async ceilingOf(target: number, fieldOf: FieldReader): Promise<Entry | null> {
     const { sizeBytes, read } = this.#format
-    for (const bytes of await this.parts()) {
+    for (const bytes of await this.loadParts()) {
       const first = lowerBound(0, bytes.length / sizeBytes, (index) => fieldOf(bytes, index * sizeBytes) < target)
       if (first * sizeBytes < bytes.length) return read(bytes, first * sizeBytes, this.baseOffset)
     }
@@ -168,7 +168,7 @@ class IndexFile<Entry> {
     const countBelow = (bytes: Buffer): number =>
       lowerBound(0, bytes.length / sizeBytes, (index) => keyOf(bytes, index * sizeBytes) < end)
     const tailCount = countBelow(this.#tailBytes())
-    if (tailCount === 0) this.#persistedCount = countBelow(await this.#persistedBytes())
+    if (tailCount === 0) this.#persistedCount = countBelow(await this.#loadPersistedEntries())
     this.#tailCount = tailCount
   }
 
@@ -176,17 +176,17 @@ class IndexFile<Entry> {
     return this.#tail.subarray(0, this.#tailCount * this.#format.sizeBytes)
   }
 
-  async #persistedBytes(): Promise<Buffer> {
+  async #loadPersistedEntries(): Promise<Buffer> {
     if (this.#persistedCount === 0) return NO_ENTRIES
-    const wanted = this.persistedBytes
+    const trustedBytes = this.persistedBytes
     let bytes = await this.#openFiles.indexes.load(this.path)
-    if (wanted !== null && bytes.length < wanted) {
+    if (trustedBytes !== null && bytes.length < trustedBytes) {
       // The cached copy predates the last persist.
       this.#openFiles.indexes.invalidate(this.path)
       bytes = await this.#openFiles.indexes.load(this.path)
     }
-    const whole = bytes.length - (bytes.length % this.#format.sizeBytes)
-    return bytes.subarray(0, wanted === null ? whole : Math.min(whole, wanted))
+    const wholeEntryBytes = bytes.length - (bytes.length % this.#format.sizeBytes)
+    return bytes.subarray(0, trustedBytes === null ? wholeEntryBytes : Math.min(wholeEntryBytes, trustedBytes))
   }
 
   /** Writes the last entries of the file, from byte `position` on, and syncs. */
@@ -229,7 +229,7 @@ const ABORTED_FORMAT: EntryFormat<AbortedTransaction> = {
   write: (bytes, at, _, entry) => writeAbortedIndexEntry(bytes, at, entry),
 }
 
-const positionAt: Field = (bytes, at) => bytes.readInt32BE(at + 4)
+const positionAt: FieldReader = (bytes, at) => bytes.readInt32BE(at + 4)
 
 /**
  * Finds the byte position of an offset: Kafka's `.index` file, with about one entry per `indexIntervalBytes` of log.
@@ -245,7 +245,7 @@ export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
     return lastOffset - baseOffset <= INT32_MAX && position <= INT32_MAX
   }
 
-  /** Both values must exceed the last entry's. */
+  /** Adds an entry. Both values must exceed those of the last entry. */
   append(lastOffset: number, position: number): void {
     invariant(OffsetIndex.fits(this.baseOffset, lastOffset, position), 'index entry out of range')
     this.push({ lastOffset, position })
@@ -257,12 +257,12 @@ export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
   }
 
   /** The first entry at or after byte `position`, or null. */
-  fromPosition(position: number): Promise<OffsetIndexEntry | null> {
+  firstAtOrAfter(position: number): Promise<OffsetIndexEntry | null> {
     return this.ceilingOf(position, positionAt)
   }
 
   /** The last entry at or before byte `position`, or null. */
-  upToPosition(position: number): Promise<OffsetIndexEntry | null> {
+  lastAtOrBefore(position: number): Promise<OffsetIndexEntry | null> {
     return this.floorOf(position, positionAt)
   }
 
@@ -345,7 +345,7 @@ export class AbortedIndex extends IndexFile<AbortedTransaction> {
     if (this.abortedFrom >= end) return []
     const found: AbortedTransaction[] = []
     const entryBytes = ABORTED_INDEX_ENTRY_BYTES
-    for (const bytes of await this.parts()) {
+    for (const bytes of await this.loadParts()) {
       const first = lowerBound(0, bytes.length / entryBytes, (index) => abortMarkerAt(bytes, index * entryBytes) < from)
       for (let at = first * entryBytes; at < bytes.length; at += entryBytes) {
         const entry = readAbortedIndexEntry(bytes, at)

@@ -43,7 +43,7 @@ export interface Query extends ReadOptions {
   readonly from: Offset
   readonly endOffset: Offset
   readonly maxBytes: number
-  /** At most `maxBytes`. */
+  /** See {@link ReadOptions.enoughBytes}. At most `maxBytes`. */
   readonly enoughBytes: number
 }
 
@@ -55,7 +55,7 @@ export class SegmentRead {
   /** File position after the last whole batch. A write may be in progress beyond it. */
   readonly #segmentSizeBytes: number
   #expectedBaseOffset: number | null = null
-  /** File position at which the batches found end. */
+  /** The file position after the last batch that was read. */
   endPosition = 0
 
   constructor(core: LogCore, file: FileHandle, segment: Segment, query: Query) {
@@ -66,7 +66,7 @@ export class SegmentRead {
     this.#segmentSizeBytes = segment.sizeBytes
   }
 
-  /** Exclusive end offset of the batches found. */
+  /** The offset after the last batch that was read. */
   get end(): Offset {
     return toOffset(this.#expectedBaseOffset!)
   }
@@ -80,24 +80,24 @@ export class SegmentRead {
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null
     const chunkBytes = this.#withIndexInterval(this.#query.enoughBytes)
     let { position } = start
-    let wantBytes = (await this.#readEnd(position)) - position
+    let nextReadBytes = (await this.#readEnd(position)) - position
     while (position < this.#segmentSizeBytes) {
-      const bytes = Math.min(wantBytes, this.#segmentSizeBytes - position)
+      const bytes = Math.min(nextReadBytes, this.#segmentSizeBytes - position)
       const { memory, admission } = this.#query
       if (admission?.admit(memory?.capacityFor(bytes) ?? bytes) === false) return null
       const buffer = memory?.take(bytes) ?? Buffer.allocUnsafe(bytes)
       const readBytes = await this.#file.read(buffer, position)
-      if (readBytes < buffer.length) throw this.#corrupt(position + readBytes, 'the file ends early')
+      if (readBytes < buffer.length) throw this.#corruptionError(position + readBytes, 'the file ends early')
       if (this.#expectedBaseOffset === null) {
         const anchored = buffer.length >= RECORD_BATCH_OVERHEAD_BYTES && anchorOf(buffer) === start.anchorLastOffset
         if (!anchored) return 'anchor-mismatch'
         this.#expectedBaseOffset = baseOffsetOf(buffer, 0)
       }
-      const walked = this.#walk(buffer, position)
+      const walked = this.#collectBatches(buffer, position)
       this.endPosition = position + walked.walkedBytes
       if (walked.bytes !== null || walked.done) return walked.bytes
       position += walked.walkedBytes
-      wantBytes = Math.max(chunkBytes, walked.nextBytes)
+      nextReadBytes = Math.max(chunkBytes, walked.nextBytes)
     }
     return null
   }
@@ -107,7 +107,7 @@ export class SegmentRead {
     const { maxBytes, enoughBytes } = this.#query
     const bytesMax = this.#withIndexInterval(maxBytes)
     if (enoughBytes < maxBytes) {
-      const next = await this.#segment.offsetIndex.fromPosition(position + enoughBytes)
+      const next = await this.#segment.offsetIndex.firstAtOrAfter(position + enoughBytes)
       if (next !== null && next.position - position <= bytesMax) return next.position
     }
     return this.#segment.readEnd(position, bytesMax)
@@ -118,34 +118,38 @@ export class SegmentRead {
     return Math.max(bytes, RECORD_BATCH_OVERHEAD_BYTES) + this.#core.config.indexIntervalBytes
   }
 
-  #walk(
+  /**
+   * Verifies the batches in `buffer`, which was read at file `position`, and returns the requested ones in `bytes`.
+   * If there are none and the read is not `done`, it continues `walkedBytes` further on, with at least `nextBytes`.
+   */
+  #collectBatches(
     buffer: Buffer,
     position: number,
   ): { bytes: Buffer | null; done: boolean; walkedBytes: number; nextBytes: number } {
     const { from, endOffset, maxBytes, enoughBytes } = this.#query
     let at = 0
-    let first = -1
+    let firstBatchAt = -1
     let nextBytes = RECORD_BATCH_OVERHEAD_BYTES
     let done = false
     while (buffer.length - at >= RECORD_BATCH_OVERHEAD_BYTES) {
       const sizeBytes = sizeOf(buffer, at)
       const lastOffset = this.#checkPosition(buffer, at, position, sizeBytes)
       if (lastOffset >= from) {
-        const takenBytes = first === -1 ? 0 : at - first
-        const tooMuch = (takenBytes >= enoughBytes || takenBytes + sizeBytes > maxBytes) && first !== -1
-        done = this.#expectedBaseOffset! >= endOffset || tooMuch
+        const takenBytes = firstBatchAt === -1 ? 0 : at - firstBatchAt
+        const exceedsLimit = (takenBytes >= enoughBytes || takenBytes + sizeBytes > maxBytes) && firstBatchAt !== -1
+        done = this.#expectedBaseOffset! >= endOffset || exceedsLimit
         nextBytes = sizeBytes
         if (done || at + sizeBytes > buffer.length) break
         this.#checkContent(buffer, at, position, sizeBytes)
         // Checked after the content, so that a corrupt last offset is not mistaken for the end of the requested range.
         done = lastOffset >= endOffset
         if (done) break
-        if (first === -1) first = at
+        if (firstBatchAt === -1) firstBatchAt = at
       }
       this.#expectedBaseOffset = lastOffset + 1
       at += sizeBytes
     }
-    return { bytes: first === -1 ? null : buffer.subarray(first, at), done, walkedBytes: at, nextBytes }
+    return { bytes: firstBatchAt === -1 ? null : buffer.subarray(firstBatchAt, at), done, walkedBytes: at, nextBytes }
   }
 
   /**
@@ -155,11 +159,11 @@ export class SegmentRead {
   #checkPosition(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
     const filePosition = position + at
     if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || filePosition + sizeBytes > this.#segmentSizeBytes) {
-      throw this.#corrupt(filePosition, `batch size is ${sizeBytes}`)
+      throw this.#corruptionError(filePosition, `batch size is ${sizeBytes}`)
     }
     const { baseOffset, lastOffset } = this.#offsetsAt(buffer, at, filePosition)
     if (baseOffset !== this.#expectedBaseOffset || lastOffset < baseOffset) {
-      throw this.#corrupt(filePosition, `offsets are ${baseOffset}..${lastOffset}`)
+      throw this.#corruptionError(filePosition, `offsets are ${baseOffset}..${lastOffset}`)
     }
     return lastOffset
   }
@@ -168,7 +172,7 @@ export class SegmentRead {
     try {
       return { baseOffset: baseOffsetOf(buffer, at), lastOffset: lastOffsetOf(buffer, at) }
     } catch (error) {
-      if (error instanceof CorruptMessageError) throw this.#corrupt(position, error.reason)
+      if (error instanceof CorruptMessageError) throw this.#corruptionError(position, error.reason)
       throw error
     }
   }
@@ -179,12 +183,13 @@ export class SegmentRead {
     const fault = this.#query.skipsCrc
       ? placeFault(buffer, at, baseOffset, epoch)
       : batchFault(buffer, at, sizeBytes, baseOffset, epoch)
-    if (fault !== null) throw this.#corrupt(position + at, fault)
+    if (fault !== null) throw this.#corruptionError(position + at, fault)
     const stampedEpoch = leaderEpochOf(buffer, at)
-    if (stampedEpoch !== epoch) throw this.#corrupt(position + at, `leader epoch is ${stampedEpoch}, not ${epoch}`)
+    if (stampedEpoch !== epoch)
+      throw this.#corruptionError(position + at, `leader epoch is ${stampedEpoch}, not ${epoch}`)
   }
 
-  #corrupt(position: number, reason: string): LogSegmentCorruptError {
+  #corruptionError(position: number, reason: string): LogSegmentCorruptError {
     const offset = this.#expectedBaseOffset ?? this.#query.from
     return new LogSegmentCorruptError(this.#segment.logPath, offset, position, reason)
   }

@@ -47,6 +47,7 @@ export interface SegmentVerdict {
 }
 
 export interface VerifyReport {
+  /** Whether no problem was found. */
   readonly sound: boolean
   readonly segments: readonly SegmentVerdict[]
   /** Problems of the segments, then those of the directory. */
@@ -59,32 +60,36 @@ export interface SegmentVerifyOptions {
 }
 
 /**
- * Verifies one segment, named by its `.log` or an index, or all in a directory.
- * Errors: NOT_A_SEGMENT; those of the file system. Corruption is reported in the result.
+ * Verifies one segment if `path` is its `.log` or index file, or all segments if `path` is a directory.
+ * Errors: NOT_A_SEGMENT, file system errors. Corruption is reported in the result.
  */
 export async function verifySegment(path: string, options: SegmentVerifyOptions = {}): Promise<VerifyReport> {
   const fileSystem = options.fileSystem ?? new NodeFileSystem()
   const paths = await segmentPaths(path, fileSystem)
-  const single = paths.length === 1 && paths[0]!.path === path
-  const directory = single ? dirname(path) : path
+  const isSingleFile = paths.length === 1 && paths[0]!.path === path
+  const directory = isSingleFile ? dirname(path) : path
   const synced = await SyncedState.read(directory, fileSystem)
-  const bases = [...new Set(paths.map((file) => file.baseOffset))]
-  const laterBase = single ? await nextBase(directory, bases[0]!, fileSystem) : null
+  const baseOffsets = [...new Set(paths.map((file) => file.baseOffset))]
+  const followingBaseOffset = isSingleFile ? await findNextBaseOffset(directory, baseOffsets[0]!, fileSystem) : null
   const segments: SegmentVerdict[] = []
   const epochStarts = new Map<number, number>()
-  for (const [index, baseOffset] of bases.entries()) {
-    const nextBaseOffset = bases[index + 1] ?? laterBase
+  for (const [index, baseOffset] of baseOffsets.entries()) {
+    const nextBaseOffset = baseOffsets[index + 1] ?? followingBaseOffset
     const options = { fileSystem, directory, baseOffset, nextBaseOffset, synced, epochStarts }
     segments.push(await new SegmentCheck(options).run())
   }
   const checked = withEpochDigest(segments, synced, epochStarts)
   const problems = checked.flatMap((segment) => segment.problems)
-  if (!single) problems.push(...(await checkEpochFile(fileSystem, directory, segments, epochStarts)))
+  if (!isSingleFile) problems.push(...(await checkEpochFile(fileSystem, directory, segments, epochStarts)))
   return { sound: problems.length === 0, segments: checked, problems }
 }
 
 /** Base offset of the segment after the one at `baseOffset`; null if that is the last. */
-async function nextBase(directory: string, baseOffset: number, fileSystem: FileSystem): Promise<number | null> {
+async function findNextBaseOffset(
+  directory: string,
+  baseOffset: number,
+  fileSystem: FileSystem,
+): Promise<number | null> {
   const siblings = await segmentPaths(directory, fileSystem)
   return siblings.find((file) => file.baseOffset > baseOffset)?.baseOffset ?? null
 }
@@ -218,7 +223,7 @@ class SegmentCheck {
     return position
   }
 
-  /** The valid batches must reach the next segment, or the offset up to which the log was synced. */
+  /** Checks that the valid batches reach the next segment, or the offset up to which the log was synced. */
   #checkEnd(position: number): void {
     const [end, next, syncedEnd] = [this.#endOffset, this.#nextBaseOffset, this.#synced.endOffset]
     if (next !== null && next !== end) {

@@ -33,7 +33,7 @@ export interface ReadStart {
   readonly baseOffset?: number
 }
 
-/** A null count means that all entries of the index file are trusted. */
+/** The state from which a segment is restored. A null index count means that all entries of that file are trusted. */
 interface SegmentState
   extends Omit<ScanStart, 'offsetIndexCount' | 'timeIndexCount' | 'abortedIndexCount' | 'newestMs'> {
   readonly offsetIndexCount: number | null
@@ -47,7 +47,7 @@ interface SegmentState
 
 export class Segment {
   readonly baseOffset: Offset
-  /** Exclusive. */
+  /** The offset after the last batch. */
   endOffset: Offset
   /** Size of the completely written batches. During a write the file may be longer. */
   sizeBytes: number
@@ -59,7 +59,7 @@ export class Segment {
   firstAppendMs: number | null
   /** Upper bound on the newest record's effective time in ms (see retention.ts); null without records. */
   newestMs: number | null
-  /** Null for the active segment. */
+  /** When the segment was sealed, in ms; null for the active segment. */
   sealedAtMs: number | null
   /** Null until compaction has processed the whole segment. */
   cleaned: CleanedSegment | null
@@ -107,7 +107,7 @@ export class Segment {
   }
 
   /**
-   * The caller creates the `.log` file.
+   * Creates an empty segment in memory. The caller creates the `.log` file.
    * @param revision nonzero for a file that replaces another.
    */
   static empty(directory: string, baseOffset: Offset, openFiles: OpenFileCache, revision = 0): Segment {
@@ -116,7 +116,7 @@ export class Segment {
 
   /**
    * Restores a sealed segment from a checkpoint, without I/O.
-   * @param nowMs used as `newestMs` if the checkpoint has neither that nor a seal time.
+   * @param nowMs used as `newestMs` if the checkpoint has neither `newestMs` nor a seal time.
    */
   static sealed(directory: string, sealed: SealedSegment, openFiles: OpenFileCache, nowMs: number): Segment {
     const { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs, cleaned } = sealed
@@ -244,9 +244,9 @@ export class Segment {
    */
   async readEnd(position: number, bytes: number): Promise<number> {
     if (position + bytes >= this.sizeBytes) return this.sizeBytes
-    const last = await this.offsetIndex.upToPosition(position + bytes)
+    const last = await this.offsetIndex.lastAtOrBefore(position + bytes)
     if (last !== null && last.position > position) return last.position
-    const next = await this.offsetIndex.fromPosition(position + 1)
+    const next = await this.offsetIndex.firstAtOrAfter(position + 1)
     const end = next?.position ?? this.sizeBytes
     return end - position > INDEXED_BATCH_BYTES_MAX ? position + bytes : end
   }
@@ -264,11 +264,11 @@ export class Segment {
     )
   }
 
-  /** Replaces the indexes with those of `fresh`, which was built from this segment's log file. */
-  async replaceIndexes(fresh: Segment): Promise<void> {
-    await this.offsetIndex.replace(await fresh.offsetIndex.allBytes())
-    await this.timeIndex.replace(await fresh.timeIndex.allBytes())
-    const aborted = fresh.#abortedIndex
+  /** Replaces the indexes with those of `rebuilt`, which was built from this segment's log file. */
+  async replaceIndexes(rebuilt: Segment): Promise<void> {
+    await this.offsetIndex.replace(await rebuilt.offsetIndex.allBytes())
+    await this.timeIndex.replace(await rebuilt.timeIndex.allBytes())
+    const aborted = rebuilt.#abortedIndex
     if (aborted === null) {
       this.#abortedIndex = null
       return
@@ -319,7 +319,10 @@ export class Segment {
     }
   }
 
-  /** Scan start at the segment's end; its bytes and indexes must be durable. */
+  /**
+   * Describes the segment's end as a scan start, the position from which recovery verifies the log. The segment's bytes
+   * and indexes must be durable.
+   */
   async describeScanStart(): Promise<ScanStart> {
     return {
       segmentBaseOffset: this.baseOffset,

@@ -38,7 +38,7 @@ interface Cut {
 /**
  * Returns contiguous splits in offset order; none for an empty range.
  * @param targetBytes approximate size of a piece; 0 = one piece. Raised to keep at most {@link SPLIT_COUNT_MAX} pieces.
- * Errors: those of the file system.
+ * Throws file system errors.
  */
 export async function splitPoints(core: LogCore, start: Offset, end: Offset, targetBytes: number): Promise<LogSplit[]> {
   if (start >= end) return []
@@ -52,10 +52,10 @@ export async function splitPoints(core: LogCore, start: Offset, end: Offset, tar
     const { sizeBytes } = segment
     for (;;) {
       const last = cuts.at(-1)!
-      const wanted = last.position + stepBytes
+      const targetPosition = last.position + stepBytes
       // Stop if the remainder would be less than half a step, to avoid a much smaller last piece.
-      if (wanted > segmentPosition + sizeBytes || wanted + stepBytes / 2 > to) break
-      const cut = await cutAt(core, segment, wanted - segmentPosition)
+      if (targetPosition > segmentPosition + sizeBytes || targetPosition + stepBytes / 2 > to) break
+      const cut = await cutAt(core, segment, targetPosition - segmentPosition)
       if (cut === null || cut.offset <= last.offset || cut.offset >= end) break
       cuts.push({ offset: cut.offset, position: segmentPosition + cut.position })
     }
@@ -81,14 +81,14 @@ async function endPosition(segments: readonly Segment[], end: Offset): Promise<n
   const before = segments.slice(0, -1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   if (end >= last.endOffset) return before + last.sizeBytes
   // All bytes up to the next index entry are counted, because a log of a few large batches has no entries.
-  const next = await last.offsetIndex.fromPosition((await positionIn(last, end)) + 1)
+  const next = await last.offsetIndex.firstAtOrAfter((await positionIn(last, end)) + 1)
   return before + Math.min(last.sizeBytes, next?.position ?? last.sizeBytes)
 }
 
 /** The first indexed batch boundary at or after `position`; null if there is none or the log contradicts the index. */
 async function cutAt(core: LogCore, segment: Segment, position: number): Promise<Cut | null> {
   if (position <= 0) return { offset: segment.baseOffset, position: 0 }
-  const entry = await segment.offsetIndex.fromPosition(position)
+  const entry = await segment.offsetIndex.firstAtOrAfter(position)
   if (entry === null || entry.position >= segment.sizeBytes) return null
   try {
     const baseOffset = await core.openFiles.using(segment.logPath, async (file) => {

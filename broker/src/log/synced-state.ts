@@ -14,15 +14,15 @@ import {
 } from '@stratalog/proto/segment-files'
 import { type FileSystem, readIfExists } from '../storage/file-system.ts'
 
-const NOTHING = Buffer.alloc(0)
+const NO_BYTES = Buffer.alloc(0)
 
 export class SyncedState {
   readonly #checkpoint: LogCheckpoint | null
-  readonly #point: RecoveryPoint | null
+  readonly #recoveryPoint: RecoveryPoint | null
 
   private constructor(checkpoint: LogCheckpoint | null, point: RecoveryPoint | null) {
     this.#checkpoint = checkpoint
-    this.#point = point
+    this.#recoveryPoint = point
   }
 
   /**
@@ -30,7 +30,7 @@ export class SyncedState {
    * append to them. Missing or invalid files are ignored.
    */
   static async read(directory: string, fileSystem: FileSystem): Promise<SyncedState> {
-    const read = async (name: string) => (await readIfExists(fileSystem, join(directory, name))) ?? NOTHING
+    const read = async (name: string) => (await readIfExists(fileSystem, join(directory, name))) ?? NO_BYTES
     const checkpoint = decodeLogCheckpoint(await read(LOG_CHECKPOINT_FILE))
     const { points } = decodeRecoveryPoints(await read(RECOVERY_POINT_FILE))
     return new SyncedState(checkpoint, points.find(({ generation }) => generation === checkpoint?.generation) ?? null)
@@ -38,7 +38,7 @@ export class SyncedState {
 
   /** The log was on disk up to this offset (exclusive). */
   get endOffset(): number {
-    return Math.max(this.#checkpoint?.flushedEndOffset ?? 0, this.#point?.flushedEndOffset ?? 0)
+    return Math.max(this.#checkpoint?.flushedEndOffset ?? 0, this.#recoveryPoint?.flushedEndOffset ?? 0)
   }
 
   /**
@@ -47,8 +47,8 @@ export class SyncedState {
   epochFault(baseOffset: number, epoch: number): string | null {
     const checkpoint = this.#checkpoint
     if (checkpoint === null || baseOffset >= checkpoint.scan.offset) return null
-    const [known = epoch] = checkpoint.epochs.findLast(([, startOffset]) => startOffset <= baseOffset) ?? []
-    return known === epoch ? null : `leader epoch is ${epoch}, not ${known}`
+    const [expectedEpoch = epoch] = checkpoint.epochs.findLast(([, startOffset]) => startOffset <= baseOffset) ?? []
+    return expectedEpoch === epoch ? null : `leader epoch is ${epoch}, not ${expectedEpoch}`
   }
 
   /**
@@ -58,7 +58,7 @@ export class SyncedState {
    * @returns why they differ; null if they agree, or if the range does not cover the digest.
    */
   digestFault(found: readonly EpochEntry[], startOffset: number, endOffset: number): string | null {
-    const [checkpoint, point] = [this.#checkpoint, this.#point]
+    const [checkpoint, point] = [this.#checkpoint, this.#recoveryPoint]
     if (checkpoint === null || point === null) return null
     const from = checkpoint.scan.offset
     if (startOffset > from || endOffset < point.flushedEndOffset) return null
@@ -66,8 +66,8 @@ export class SyncedState {
     // be compared.
     if (checkpoint.logStartOffset > 0 && checkpoint.logStartOffset >= from) return null
     const [epochBefore] = checkpoint.epochs.at(-1) ?? []
-    const begun = found.filter(({ epoch }) => epoch !== epochBefore)
-    if (digestEpochs(begun, from, point.flushedEndOffset) === point.epochDigest) return null
+    const newEpochs = found.filter(({ epoch }) => epoch !== epochBefore)
+    if (digestEpochs(newEpochs, from, point.flushedEndOffset) === point.epochDigest) return null
     return `the leader epochs of offsets ${from} to ${point.flushedEndOffset - 1} are not those that were synced`
   }
 }

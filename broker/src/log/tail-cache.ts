@@ -52,7 +52,7 @@ export class TailCacheBudget {
       this.#dropStaleOwners()
   }
 
-  /** Evicts the oldest batches beyond the limit; a log whose oldest batch is pending moves to the back. */
+  /** Evicts the oldest batches beyond the limit. A log whose oldest batch is pending moves to the end of the queue. */
   trim(bytesMax: number = this.#bytesMax): void {
     let pendingSeen = 0
     while (this.#sizeBytes > bytesMax && this.#head < this.#owners.length && pendingSeen < PENDING_SKIPPED_MAX) {
@@ -72,13 +72,13 @@ export class TailCacheBudget {
 
   /** Removes the `#owners` entries whose batch has already been dropped. */
   #dropStaleOwners(): void {
-    const left = new Map<TailCache, number>()
+    const remainingCounts = new Map<TailCache, number>()
     const kept: TailCache[] = []
     for (let index = this.#owners.length - 1; index >= this.#head; index--) {
       const owner = this.#owners[index]!
-      const count = left.get(owner) ?? owner.count
+      const count = remainingCounts.get(owner) ?? owner.count
       if (count > 0) kept.push(owner)
-      left.set(owner, count - 1)
+      remainingCounts.set(owner, count - 1)
     }
     this.#owners = kept.reverse()
     this.#head = 0
@@ -90,7 +90,7 @@ export class TailCache {
   readonly #budget: TailCacheBudget
   #batches: Buffer[] = []
   #head = 0
-  #writtenEnd = 0
+  #firstPendingIndex = 0
   #pendingBytes = 0
   #deferredEvictionCount = 0
 
@@ -107,7 +107,7 @@ export class TailCache {
   }
 
   get pendingCount(): number {
-    return this.#batches.length - this.#writtenEnd
+    return this.#batches.length - this.#firstPendingIndex
   }
 
   push(batch: Buffer): void {
@@ -119,25 +119,26 @@ export class TailCache {
 
   /** @param index 0 is the oldest pending batch. */
   pendingAt(index: number): Buffer | undefined {
-    return this.#batches[this.#writtenEnd + index]
+    return this.#batches[this.#firstPendingIndex + index]
   }
 
   markWritten(count: number): void {
-    for (let index = 0; index < count; index++) this.#pendingBytes -= this.#batches[this.#writtenEnd + index]!.length
-    this.#writtenEnd += count
+    for (let index = 0; index < count; index++)
+      this.#pendingBytes -= this.#batches[this.#firstPendingIndex + index]!.length
+    this.#firstPendingIndex += count
     this.#budget.trim()
   }
 
-  /** @returns bytes of the evicted batch; 0 if none is left, null if the oldest is pending. */
+  /** Evicts the oldest batch and returns its size. Returns 0 if the cache is empty, or null if the batch is pending. */
   evictOldest(): number | null {
     if (this.#head === this.#batches.length) return 0
-    if (this.#head === this.#writtenEnd) return null
+    if (this.#head === this.#firstPendingIndex) return null
     const sizeBytes = releaseBatch(this.#batches[this.#head]!)
     this.#batches[this.#head] = EMPTY
     this.#head++
     if (this.#head >= COMPACT_SLOT_COUNT && this.#head * 2 > this.#batches.length) {
       this.#batches = this.#batches.slice(this.#head)
-      this.#writtenEnd -= this.#head
+      this.#firstPendingIndex -= this.#head
       this.#head = 0
     }
     return sizeBytes
@@ -150,21 +151,21 @@ export class TailCache {
   truncateTo(endOffset: Offset): number {
     let droppedPending = 0
     while (this.#batches.length > this.#head && baseOffsetOf(this.#batches.at(-1)!, 0) >= endOffset) {
-      const pending = this.#batches.length > this.#writtenEnd
+      const pending = this.#batches.length > this.#firstPendingIndex
       const batch = this.#batches.pop()!
       this.#budget.subtract(batch.length, 1)
       if (pending) {
         this.#pendingBytes -= batch.length
         droppedPending++
-      } else this.#writtenEnd--
+      } else this.#firstPendingIndex--
     }
     return droppedPending
   }
 
-  /** Drops written batches below `endOffset`, where files were deleted or compacted. */
+  /** Drops written batches below `endOffset`, for example after their files were deleted or compacted. */
   dropBelow(endOffset: Offset): void {
     let end = this.#head
-    while (end < this.#writtenEnd && lastOffsetOf(this.#batches[end]!, 0) < endOffset) end++
+    while (end < this.#firstPendingIndex && lastOffsetOf(this.#batches[end]!, 0) < endOffset) end++
     if (end > this.#head) this.#dropFirst(end)
   }
 
@@ -174,7 +175,7 @@ export class TailCache {
    */
   evictUnread(endOffset?: Offset): void {
     if (this.#deferredEvictionCount > 0) this.#deferredEvictionCount--
-    else if (endOffset === undefined) this.#dropFirst(this.#writtenEnd)
+    else if (endOffset === undefined) this.#dropFirst(this.#firstPendingIndex)
     else this.dropBelow(endOffset)
   }
 
@@ -197,7 +198,7 @@ export class TailCache {
     if (end === this.#batches.length) this.#batches.length = 0
     else this.#batches.splice(0, end)
     this.#head = 0
-    this.#writtenEnd = Math.max(0, this.#writtenEnd - end)
+    this.#firstPendingIndex = Math.max(0, this.#firstPendingIndex - end)
     if (count > 0) this.#budget.subtract(sizeBytes, count)
   }
 

@@ -39,7 +39,7 @@ export class TransactionReads {
   }
 
   /** Records that everything below `endOffset` is committed. */
-  committed(endOffset: Offset): void {
+  markCommitted(endOffset: Offset): void {
     const core = this.#core
     core.committedEnd = endOffset
     core.transactions?.dropEndedBelow(Math.min(endOffset, core.writtenEndOffset))
@@ -47,9 +47,9 @@ export class TransactionReads {
 
   /**
    * The aborted transactions that overlap `[from, end)`, ordered by first offset. The range must lie below the last
-   * stable offset. Errors: those of PartitionLog.read.
+   * stable offset. Fails with the same errors as `PartitionLog.read`.
    */
-  async aborted(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
+  async abortedTransactions(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
     const { segments, transactions } = this.#core
     const found = new Map<number, AbortedTransaction>()
     // Markers follow the records that they abort, possibly in later segments.

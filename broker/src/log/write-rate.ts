@@ -1,5 +1,5 @@
 /**
- * Estimates a partition's recent write rate from the timestamps and sizes of its segments. Pure.
+ * Estimates a partition's recent write rate from the timestamps and sizes of its segments.
  *
  * All replicas compute about the same value, regardless of their role and age. The balancer relies on this: moving a
  * replica does not change the partition's rate.
@@ -15,8 +15,8 @@ export interface DatedSegment {
 const WINDOW_MS = 3_600_000
 
 /**
- * Bytes per second since the newest segment that ended at least an hour ago. Zero if record timestamps are in the
- * future.
+ * The average bytes per second written after the newest segment that is at least an hour old. Zero if record timestamps
+ * are more than an hour in the future.
  */
 export function writtenBytesPerSecond(segments: readonly DatedSegment[], nowMs: number): number {
   let bytes = 0

@@ -15,7 +15,7 @@ import {
   type ExecutedCommand,
   type MetadataImage,
   type PartitionImage,
-  REMEMBERED_COMMAND_COUNT,
+  RETAINED_COMMAND_COUNT,
   type RemovedBroker,
   replicaOfPartition,
   replicaOn,
@@ -119,17 +119,17 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       removeBroker(draft, record.brokerId)
       return
     case 'partition-reassigned':
-      changePartition(draft, record, (partition) => reassigned(draft, partition, record.target))
+      changePartition(draft, record, (partition) => withMoveStarted(draft, partition, record.target))
       return
     case 'reassignment-completed':
-      changePartition(draft, record, completed)
+      changePartition(draft, record, withMoveCompleted)
       return
     case 'reassignment-cancelled':
-      changePartition(draft, record, cancelled)
+      changePartition(draft, record, withMoveCancelled)
       return
     case 'replica-renewed':
       if (record.topicId === METADATA_TOPIC_ID) renewMetadataReplica(draft, record)
-      else changePartition(draft, record, (partition) => renewed(draft, partition, record))
+      else changePartition(draft, record, (partition) => withReplicaRenewed(draft, partition, record))
       return
     case 'broker-settings-changed':
       changeSettings(draft, record)
@@ -181,15 +181,15 @@ function foundCluster(draft: Draft, { clusterId, controllers, featureLevel }: Re
 
 function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
   const { brokerId, storageLost } = record
-  const known = draft.brokers.get(brokerId)
-  const generation = known?.metadataGeneration ?? firstMetadataGeneration(draft, brokerId)
+  const previous = draft.brokers.get(brokerId)
+  const generation = previous?.metadataGeneration ?? firstMetadataGeneration(draft, brokerId)
   const metadataGeneration = storageLost ? nextGeneration(generation) : generation
   const { type: _, ...registration } = record
   putBroker(draft, {
     ...registration,
     metadataGeneration,
-    isDrained: known?.isDrained ?? false,
-    isDecommissioning: known?.isDecommissioning ?? false,
+    isDrained: previous?.isDrained ?? false,
+    isDecommissioning: previous?.isDecommissioning ?? false,
   })
   if (!storageLost) return
   draft.controllers = withNextGeneration(draft.controllers, brokerId)
@@ -242,17 +242,17 @@ function renewMetadataReplica(draft: Draft, { brokerId, generation }: RecordOf<'
   draft.controllers = withNextGeneration(draft.controllers, brokerId)
 }
 
-function reassigned(draft: Draft, partition: PartitionImage, target: readonly ReplicaId[]): PartitionImage {
-  const stay = [...partition.replicas, ...target]
+function withMoveStarted(draft: Draft, partition: PartitionImage, target: readonly ReplicaId[]): PartitionImage {
+  const remaining = [...partition.replicas, ...target]
   return {
     ...partition,
     target,
     moved: movedFlagAfterChange(draft, partition),
-    retiredGeneration: retiredGenerationAfter(partition, stay),
+    retiredGeneration: retiredGenerationAfter(partition, remaining),
   }
 }
 
-function completed(partition: PartitionImage): PartitionImage {
+function withMoveCompleted(partition: PartitionImage): PartitionImage {
   const { target } = partition
   invariant(target !== null, 'only a move in progress can complete')
   return {
@@ -264,12 +264,12 @@ function completed(partition: PartitionImage): PartitionImage {
   }
 }
 
-function cancelled(partition: PartitionImage): PartitionImage {
+function withMoveCancelled(partition: PartitionImage): PartitionImage {
   invariant(partition.target !== null, 'only a move in progress can be cancelled')
   return { ...partition, target: null, retiredGeneration: retiredGenerationAfter(partition, partition.replicas) }
 }
 
-function renewed(
+function withReplicaRenewed(
   draft: Draft,
   partition: PartitionImage,
   { brokerId, generation }: RecordOf<'replica-renewed'>,
@@ -289,10 +289,11 @@ function movedFlagAfterChange({ featureLevel }: Draft, { moved }: PartitionImage
   return moved || !featureGate(() => featureLevel).allows('late-first-votes')
 }
 
-/** Returns the highest generation among removed replicas, once only those in `stay` remain. */
-function retiredGenerationAfter(partition: PartitionImage, stay: readonly ReplicaId[]): number {
+/** Returns the highest generation among removed replicas, if all replicas except `remaining` are removed. */
+function retiredGenerationAfter(partition: PartitionImage, remaining: readonly ReplicaId[]): number {
   const leaving = [...partition.replicas, ...(partition.target ?? [])].filter(
-    ({ brokerId, generation }) => !stay.some((other) => other.brokerId === brokerId && other.generation >= generation),
+    ({ brokerId, generation }) =>
+      !remaining.some((other) => other.brokerId === brokerId && other.generation >= generation),
   )
   return leaving.reduce((highest, { generation }) => Math.max(highest, generation), partition.retiredGeneration)
 }
@@ -322,7 +323,7 @@ function nextGeneration(generation: number): number {
 function recordCommand(draft: Draft, { commandId, result }: RecordOf<'command-executed'>): void {
   invariant(!draft.commands.has(commandId), () => `command ${commandId} is executed twice`)
   draft.commands.set(commandId, { serial: draft.commandCount++, commandId, result })
-  if (draft.commands.size <= REMEMBERED_COMMAND_COUNT) return
+  if (draft.commands.size <= RETAINED_COMMAND_COUNT) return
   for (const oldest of draft.commands.keys()) {
     draft.commands.delete(oldest)
     return

@@ -6,7 +6,7 @@
  */
 import { invariant } from '@stratalog/proto'
 
-export interface KeptPartition {
+export interface ExcludedPartition {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
@@ -19,23 +19,24 @@ export type BalanceRecord =
   | { readonly type: 'balancing-completed' }
   | { readonly type: 'balancing-paused'; readonly paused: boolean }
   /** An operator moved a partition during a round. It is excluded until the round ends. */
-  | ({ readonly type: 'balancing-excluded' } & KeptPartition)
+  | ({ readonly type: 'balancing-excluded' } & ExcludedPartition)
 
 export interface BalanceImage {
   readonly isPaused: boolean
   /** Number of rounds requested so far. */
   readonly requestCount: number
+  /** Whether a round is in progress. */
   readonly isUnderWay: boolean
   /**
-   * The partitions that an operator moved during this round and that balancing leaves alone, by {@link partitionKey}.
-   * Empty between rounds.
+   * The partitions that are excluded from this round because an operator moved them, by {@link partitionKey}. Empty
+   * between rounds.
    */
-  readonly kept: ReadonlyMap<string, KeptPartition>
+  readonly kept: ReadonlyMap<string, ExcludedPartition>
 }
 
 export const NO_BALANCING: BalanceImage = { isPaused: false, requestCount: 0, isUnderWay: false, kept: new Map() }
 
-export function partitionKey({ topicId, partition }: KeptPartition): string {
+export function partitionKey({ topicId, partition }: ExcludedPartition): string {
   return `${topicId}/${partition}`
 }
 

@@ -33,7 +33,7 @@ export function foundingIdOf(records: readonly MetadataRecord[]): string | null 
  * `cluster-founded` record is committed.
  *
  * @returns null if the replica is missing, or if it ends or is corrupt before that record.
- * Errors: those of the file system; MetadataError.
+ * Errors: MetadataError, file system errors.
  */
 export async function readFoundingId(fileSystem: FileSystem, replicaDirectory: string): Promise<string | null> {
   if (!(await fileSystem.exists(replicaDirectory))) return null

@@ -13,12 +13,12 @@ import { securityRecordSchema } from './security-schema.ts'
 /** The only version that any release has written. */
 const METADATA_VERSION = 2
 
-/** A whole number within [min, max], both inclusive. */
+/** The schema of an integer from `min` to `max`, both inclusive. */
 export function wholeNumber(min: number, max: number = Number.MAX_SAFE_INTEGER): v.Type<number> {
   return v.number().assert((value) => Number.isSafeInteger(value) && value >= min && value <= max, 'out of range')
 }
 
-/** At least `countMin` items. */
+/** The schema of an array with at least `countMin` items. */
 export function list<Item>(item: v.Type<Item>, countMin = 0): v.Type<readonly Item[]> {
   return v
     .array(item)
@@ -29,7 +29,7 @@ export function list<Item>(item: v.Type<Item>, countMin = 0): v.Type<readonly It
 const text = v.string()
 const count = wholeNumber(0)
 const topicId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not a topic id')
-const texts = v.record(text)
+const stringMap = v.record(text)
 const brokerId = wholeNumber(0, 0xffff)
 const port = wholeNumber(0, 0xffff)
 /** The owner of dynamic settings: one broker, or all. */
@@ -63,7 +63,7 @@ function storedPartitions(records: readonly PartitionRecord[]): readonly object[
 
 /** A topic as stored in a row and sent between brokers. */
 export const topicSchema: v.Type<TopicImage> = v
-  .object({ name: text, topicId: text, partitions, configs: texts })
+  .object({ name: text, topicId: text, partitions, configs: stringMap })
   .map(({ configs, ...topic }) => ({ ...topic, configs: new Map(Object.entries(configs)) }))
 
 /** Converts a topic to the form that {@link topicSchema} reads. */
@@ -83,9 +83,9 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   }),
   v.object({ type: v.literal('feature-level-raised'), featureLevel: count }),
   v.object({ type: v.literal('controllers-changed'), controllers: replicas }),
-  v.object({ type: v.literal('topic-created'), name: text, topicId, partitions, configs: texts }),
+  v.object({ type: v.literal('topic-created'), name: text, topicId, partitions, configs: stringMap }),
   v.object({ type: v.literal('topic-deleted'), topicId }),
-  v.object({ type: v.literal('topic-config-changed'), topicId, set: texts, unset: list(text) }),
+  v.object({ type: v.literal('topic-config-changed'), topicId, set: stringMap, unset: list(text) }),
   v.object({ type: v.literal('partitions-added'), topicId, partitions }),
   v.object({ type: v.literal('producer-ids-allocated'), nextProducerId: count }),
   v.object({
@@ -112,7 +112,7 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   v.object({ type: v.literal('balancing-completed') }),
   v.object({ type: v.literal('balancing-paused'), paused: v.boolean() }),
   v.object({ type: v.literal('balancing-excluded'), ...partitionFields }),
-  v.object({ type: v.literal('broker-settings-changed'), broker: settingsOwner, set: texts, unset: list(text) }),
+  v.object({ type: v.literal('broker-settings-changed'), broker: settingsOwner, set: stringMap, unset: list(text) }),
   securityRecordSchema,
   v.object({ type: v.literal('command-executed'), commandId: text, result: resultSchema }),
 )
@@ -124,7 +124,7 @@ export function encodeMetadataRecord(record: MetadataRecord): Buffer {
 }
 
 /**
- * Errors: MetadataError.
+ * Decodes a record of the metadata log. Errors: MetadataError.
  * @param where the record's location, for the error message.
  */
 export function decodeMetadataRecord(bytes: Buffer, where: string): MetadataRecord {

@@ -12,7 +12,7 @@ import type { BrokerRun, CommandResult, PartitionRecord } from './metadata-recor
 import { EMPTY_SECURITY, type SecurityImage } from './security-image.ts'
 
 /** Number of recent commands whose results are kept for retries. */
-export const REMEMBERED_COMMAND_COUNT = 1000
+export const RETAINED_COMMAND_COUNT = 1000
 
 export type PartitionImage = PartitionRecord
 
@@ -32,6 +32,7 @@ export interface TopicImage {
   readonly configs: ReadonlyMap<string, string>
 }
 
+/** A broker's latest registration and its administrative state. */
 export interface BrokerImage extends BrokerRun {
   /** Generation of its replica of the metadata log. */
   readonly metadataGeneration: number
@@ -59,7 +60,7 @@ export interface ExecutedCommand {
 export interface MetadataImage {
   /** Exclusive end of the metadata log that this image contains. */
   readonly metadataOffset: number
-  /** Null until the cluster is founded. */
+  /** Null until the cluster is founded, that is, bootstrapped from empty data directories. */
   readonly clusterId: string | null
   readonly featureLevel: number
   /** Voters of the metadata quorum. */
@@ -74,7 +75,7 @@ export interface MetadataImage {
   readonly balance: BalanceImage
   /** Producer ids below this are allocated, in blocks. */
   readonly nextProducerId: number
-  /** The last commands by id, the oldest first; at most {@link REMEMBERED_COMMAND_COUNT}. */
+  /** The last commands by id, the oldest first; at most {@link RETAINED_COMMAND_COUNT}. */
   readonly commands: ReadonlyMap<string, ExecutedCommand>
   /** Total number of executed commands, which is the serial of the next one. */
   readonly commandCount: number
@@ -104,7 +105,7 @@ export interface MetadataMembers {
 }
 
 /**
- * Returns the intended members of the metadata quorum, each list by broker id: controllers are voters, and all other
+ * Returns the intended members of the metadata quorum, sorted by broker id. Controllers are voters, and all other
  * brokers are learners.
  */
 export function metadataMembers(image: MetadataImage): MetadataMembers {

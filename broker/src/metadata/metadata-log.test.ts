@@ -72,7 +72,7 @@ async function follow(log: MemoryLogCluster, disk: KeyValueStore, starts = true)
 }
 
 function following(apply: (change: MetadataChange) => void, start: () => Promise<void> = settled): MetadataSubscriber {
-  return { start, apply: async (change) => apply(change), settled }
+  return { start, apply: async (change) => apply(change), whenTopicApplied: settled }
 }
 
 /** The image and rows that applying the log must produce. */

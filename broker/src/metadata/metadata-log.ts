@@ -51,7 +51,7 @@ export interface MetadataSubscriber {
   /** Called for each change. The next call may come before the previous one has resolved. */
   apply(change: MetadataChange): Promise<void>
   /** Resolves when all changes so far are applied to the named topic. */
-  settled(topic: string): Promise<void>
+  whenTopicApplied(topic: string): Promise<void>
 }
 
 export interface MetadataLogOptions {
@@ -65,7 +65,7 @@ export interface MetadataLogOptions {
   readonly onFailed: (error: unknown) => void
 }
 
-/** Each broker has one instance. */
+/** This broker's view of the metadata log. Each broker has one instance. */
 export class MetadataLog implements ReplicatedState {
   readonly #options: MetadataLogOptions
   readonly #follower: LogFollower
@@ -113,7 +113,7 @@ export class MetadataLog implements ReplicatedState {
     return this.#options.storeFault?.() ?? null
   }
 
-  /** Broker id; null while no leader is known. */
+  /** The broker id of the metadata quorum's leader; null while no leader is known. */
   get leaderId(): number | null {
     return this.#follower.log.leaderId
   }
@@ -156,7 +156,7 @@ export class MetadataLog implements ReplicatedState {
     await started
   }
 
-  /** Resolves when the log below `offset` is applied. Errors: those of {@link stoppedBy}. */
+  /** Resolves when the log below `offset` is applied. Rejects with {@link stoppedBy} if applying stops first. */
   reached(offset: number): Promise<void> {
     return this.#follower.reached(offset)
   }
@@ -164,13 +164,13 @@ export class MetadataLog implements ReplicatedState {
   /**
    * Resolves when this broker's replicas of the topic match the current image; immediately if there is no subscriber.
    */
-  async settled(topic: string): Promise<void> {
-    await this.#subscriber?.settled(topic)
+  async whenTopicApplied(topic: string): Promise<void> {
+    await this.#subscriber?.whenTopicApplied(topic)
   }
 
   /**
    * Proposes records as one atomic batch. Only on the leader.
-   * @param nowMs since 1970.
+   * @param nowMs the records' timestamp, in ms since 1970.
    */
   append(records: readonly AttributedRecord[], nowMs: number): PendingAppend {
     const builder = new RecordBatchBuilder({ codec: 'none' })
@@ -182,7 +182,7 @@ export class MetadataLog implements ReplicatedState {
   }
 
   /** Reads raw batches from `offset` on, for the change history. */
-  readBack(offset: number, maxBytes: number): Promise<LogRead> {
+  readRaw(offset: number, maxBytes: number): Promise<LogRead> {
     return this.#follower.log.read(offset, maxBytes)
   }
 
@@ -201,12 +201,13 @@ export class MetadataLog implements ReplicatedState {
     return this.#follower.close()
   }
 
-  /** This member and the following ones implement ReplicatedState for the LogFollower. */
+  // The following public members implement ReplicatedState for the LogFollower.
+
   get appliedEnd(): number {
     return this.#image.metadataOffset
   }
 
-  /** Until there is a subscriber, batches are combined so that a long log takes few synced writes. */
+  /** Until there is a subscriber, batches are combined, so that replaying a long log needs few synced writes. */
   get appliesInBulk(): boolean {
     return this.#subscriber === null
   }

@@ -87,6 +87,7 @@ export type MetadataRecord =
 
 export type RecordOf<Type extends MetadataRecord['type']> = Extract<MetadataRecord, { type: Type }>
 
+/** The registration of one run of a broker, where a run is one start of its process. */
 export interface BrokerRun {
   readonly brokerId: number
   /** The address advertised to clients. */
@@ -99,9 +100,7 @@ export interface BrokerRun {
   readonly peerPort: number
   /** Identifies its data directory. */
   readonly directoryId: string
-  /**
-   * Identifies the run (process start) that registered. An old backup of the data directory does not contain this id.
-   */
+  /** The id of this run. An old backup of the data directory does not contain this id. */
   readonly run: string
   /** The broker's recent earlier runs, from any directory. None of them can register again. */
   readonly formerRuns: readonly string[]

@@ -1,5 +1,5 @@
 /**
- * Maps the image to rows of a key-value store, one for each part that can change independently. Pure.
+ * Maps the image to rows of a key-value store, one for each part that can change independently. No I/O.
  *
  * ```
  * meta/applied             the log offset that the rows reflect     meta/broker/<id>     a broker
@@ -15,7 +15,7 @@ import * as v from '@badrap/valita'
 import { invariant } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { StoreOperation } from '../storage/key-value-store.ts'
-import { type BalanceImage, type KeptPartition, NO_BALANCING, partitionKey } from './balance-image.ts'
+import { type BalanceImage, type ExcludedPartition, NO_BALANCING, partitionKey } from './balance-image.ts'
 import {
   decodeVersioned,
   encodeVersioned,
@@ -32,7 +32,7 @@ import {
   EMPTY_IMAGE,
   type ExecutedCommand,
   type MetadataImage,
-  REMEMBERED_COMMAND_COUNT,
+  RETAINED_COMMAND_COUNT,
   type RemovedBroker,
   type TopicImage,
 } from './metadata-image.ts'
@@ -67,7 +67,7 @@ const clusterSchema = v.object({
 /** The part of the cluster row that every release can read. */
 const levelSchema = v.object({ featureLevel: count }).rest(v.unknown())
 const balancingSchema = v.object({ isPaused: v.boolean(), requestCount: count, isUnderWay: v.boolean() })
-const keptSchema: v.Type<KeptPartition> = v.object({ topicId: text, partition: count })
+const keptSchema: v.Type<ExcludedPartition> = v.object({ topicId: text, partition: count })
 const producerIdsSchema = v.object({ nextProducerId: count })
 
 const brokerSchema: v.Type<BrokerImage> = v.object({
@@ -101,11 +101,11 @@ export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOpe
   const operations: StoreOperation[] = [put(APPLIED_KEY, { metadataOffset: next.metadataOffset })]
   const { clusterId, featureLevel, controllers } = next
   // Rewrite the cluster-wide rows when the cluster id changes, because the store may contain those of another cluster.
-  const isFounded = clusterId !== before.clusterId
-  if (isFounded || featureLevel !== before.featureLevel || controllers !== before.controllers) {
+  const hasNewClusterId = clusterId !== before.clusterId
+  if (hasNewClusterId || featureLevel !== before.featureLevel || controllers !== before.controllers) {
     operations.push(put(CLUSTER_KEY, { clusterId, featureLevel, controllers }))
   }
-  if (isFounded || next.nextProducerId !== before.nextProducerId) {
+  if (hasNewClusterId || next.nextProducerId !== before.nextProducerId) {
     operations.push(put(PRODUCER_IDS_KEY, { nextProducerId: next.nextProducerId }))
   }
   operations.push(
@@ -116,33 +116,38 @@ export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOpe
   operations.push(
     ...mapChanges('meta/settings/', before.brokerSettings, next.brokerSettings, (values) => Object.fromEntries(values)),
   )
-  operations.push(...securityChanges(before.security, next.security, isFounded))
-  operations.push(...balanceChanges(before.balance, next.balance, isFounded))
+  operations.push(...securityChanges(before.security, next.security, hasNewClusterId))
+  operations.push(...balanceChanges(before.balance, next.balance, hasNewClusterId))
   for (const command of next.commands.values()) {
     if (command.serial >= before.commandCount) operations.push(put(commandKey(command.serial), command))
   }
   return operations
 }
 
-function securityChanges(before: SecurityImage, next: SecurityImage, isFounded: boolean): StoreOperation[] {
+function securityChanges(before: SecurityImage, next: SecurityImage, hasNewClusterId: boolean): StoreOperation[] {
   const { secret } = next
   return [
     ...mapChanges('meta/credential/', before.credentials, next.credentials, (credential) => credential),
     ...mapChanges('meta/acl/', before.acls, next.acls, (acl) => acl),
     ...mapChanges('meta/quota/', before.quotas, next.quotas, (quota) => quota),
-    ...(secret !== before.secret || isFounded ? [secret === null ? remove(SECRET_KEY) : put(SECRET_KEY, secret)] : []),
+    ...(secret !== before.secret || hasNewClusterId
+      ? [secret === null ? remove(SECRET_KEY) : put(SECRET_KEY, secret)]
+      : []),
   ]
 }
 
-/** A cluster that was never balanced has no balancing row, because release 0.1.0 cannot read one. */
-function balanceChanges(before: BalanceImage, next: BalanceImage, isFounded: boolean): StoreOperation[] {
+/**
+ * Returns the changes to the balancing rows. A cluster that was never balanced has no balancing row, because release
+ * 0.1.0 cannot read one.
+ */
+function balanceChanges(before: BalanceImage, next: BalanceImage, hasNewClusterId: boolean): StoreOperation[] {
   const { isPaused, requestCount, isUnderWay } = next
   const row = next === NO_BALANCING ? remove(BALANCING_KEY) : put(BALANCING_KEY, { isPaused, requestCount, isUnderWay })
   const kept = mapChanges('meta/kept/', before.kept, next.kept, (partition) => partition)
-  return next !== before || isFounded ? [row, ...kept] : kept
+  return next !== before || hasNewClusterId ? [row, ...kept] : kept
 }
 
-/** Errors: MetadataError for rows that cannot be read. */
+/** Builds the image from its stored rows. Errors: MetadataError for rows that cannot be read. */
 export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer])[]): MetadataImage {
   if (rows.length === 0) return EMPTY_IMAGE
   const topics: TopicImage[] = []
@@ -155,7 +160,7 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
   const brokerSettings = new Map<number | 'all', ReadonlyMap<string, string>>()
   let { secret } = EMPTY_SECURITY
   let balance: BalanceImage = NO_BALANCING
-  const kept: KeptPartition[] = []
+  const kept: ExcludedPartition[] = []
   let { nextProducerId } = EMPTY_IMAGE
   let metadataOffset: number | null = null
   let cluster: v.Infer<typeof clusterSchema> | null = null
@@ -237,7 +242,7 @@ function mapChanges<Key extends string | number, Value extends object>(
 
 function commandKey(serial: number): string {
   invariant(Number.isSafeInteger(serial), 'command serials stay exact')
-  return `meta/command/${String(serial % REMEMBERED_COMMAND_COUNT).padStart(4, '0')}`
+  return `meta/command/${String(serial % RETAINED_COMMAND_COUNT).padStart(4, '0')}`
 }
 
 function remove(key: string): StoreOperation {

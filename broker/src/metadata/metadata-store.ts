@@ -17,7 +17,7 @@ export class MetadataStore {
     this.#store = store
   }
 
-  /** The stored image; empty in a new store. Errors: MetadataError for rows that cannot be read; those of the store. */
+  /** Loads the stored image, which is empty in a new store. Errors: MetadataError for unreadable rows; StoreError. */
   async load(): Promise<MetadataImage> {
     const rows: (readonly [string, Buffer])[] = []
     for await (const row of this.#store.iterate(keysWithPrefix(METADATA_ROW_PREFIX))) rows.push(row)

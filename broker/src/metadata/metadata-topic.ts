@@ -5,7 +5,7 @@
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { resolveTopicConfig } from '../config/topic-config.ts'
 
-/** This topic is not among the topics of the image. */
+/** The topic's name. The metadata image does not list this topic. */
 export const METADATA_TOPIC = '__cluster_metadata'
 
 /** 32 hexadecimal digits, like any topic id. */

@@ -9,7 +9,7 @@ import { checkFirstReleaseReads } from '../testing/first-release-schema.ts'
 import { replay } from './apply-records.ts'
 import { decodeMetadataRecord, encodeMetadataRecord } from './metadata-codec.ts'
 import { MetadataError } from './metadata-error.ts'
-import { EMPTY_IMAGE, type MetadataImage, REMEMBERED_COMMAND_COUNT } from './metadata-image.ts'
+import { EMPTY_IMAGE, type MetadataImage, RETAINED_COMMAND_COUNT } from './metadata-image.ts'
 import { type MetadataRecord, newPartition } from './metadata-records.ts'
 import { rowChanges } from './metadata-rows.ts'
 import { MetadataStore } from './metadata-store.ts'
@@ -268,12 +268,12 @@ test('the last commands are remembered, no more', async () => {
   const store = new MetadataStore(disk)
   let image = FOUNDED
   await store.apply(EMPTY_IMAGE, image)
-  for (let i = 0; i < REMEMBERED_COMMAND_COUNT + 5; i++) {
+  for (let i = 0; i < RETAINED_COMMAND_COUNT + 5; i++) {
     const next = replay(image, [{ type: 'command-executed', commandId: `c${i}`, result: { i } }])
     await store.apply(image, next)
     image = next
   }
-  assert.equal(image.commands.size, REMEMBERED_COMMAND_COUNT)
+  assert.equal(image.commands.size, RETAINED_COMMAND_COUNT)
   assert.equal(image.commands.has('c4'), false)
   assert.equal(image.commands.has('c5'), true)
   const stored = await new MetadataStore(disk.crash()).load()

@@ -6,6 +6,7 @@ const SECRET_FIELDS: ReadonlySet<string> = new Set(['salt', 'storedKey', 'server
 const HIDDEN = '(hidden)'
 
 /**
+ * Returns a copy of a record value with its secret fields redacted.
  * @param value a record value from any topic.
  * @returns the same bytes if they contain no secret.
  */

@@ -1,5 +1,5 @@
 /**
- * Credentials, ACLs and quotas: the part of the metadata image that `security` uses. Pure.
+ * Credentials, ACLs and quotas: the part of the metadata image that the `security` directory uses. No I/O.
  *
  * Values are in their stored JSON form and were validated before their records were written.
  */

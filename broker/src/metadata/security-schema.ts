@@ -7,7 +7,7 @@ const name = text.assert((value) => value !== '', 'empty')
 const aclId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not an ACL id')
 const mechanism = v.union(v.literal('SCRAM-SHA-256'), v.literal('SCRAM-SHA-512'))
 
-const credential = {
+const credentialFields = {
   user: name,
   mechanism,
   salt: text,
@@ -16,7 +16,7 @@ const credential = {
   iterations: v.number().assert((value) => Number.isSafeInteger(value) && value > 0, 'out of range'),
 }
 
-const acl = {
+const aclFields = {
   id: aclId,
   resourceType: v.union(
     ...(['topic', 'group', 'cluster', 'transactional-id', 'delegation-token', 'user'] as const).map((type) =>
@@ -42,20 +42,20 @@ const entity = v.object({
   clientId: text.nullable().optional(),
   address: text.nullable().optional(),
 })
-const quota = { entity, key: name, value: v.number() }
+const quotaFields = { entity, key: name, value: v.number() }
 
-export const credentialSchema: v.Type<Credential> = v.object(credential)
-export const aclSchema: v.Type<Acl> = v.object(acl)
-export const quotaSchema: v.Type<Quota> = v.object(quota)
+export const credentialSchema: v.Type<Credential> = v.object(credentialFields)
+export const aclSchema: v.Type<Acl> = v.object(aclFields)
+export const quotaSchema: v.Type<Quota> = v.object(quotaFields)
 /** 64 hexadecimal digits. */
 export const secretSchema: v.Type<string> = text.assert((value) => /^[0-9a-f]{64}$/.test(value), 'not a secret')
 
 export const securityRecordSchema: v.Type<SecurityRecord> = v.union(
-  v.object({ type: v.literal('credential-set'), ...credential }),
+  v.object({ type: v.literal('credential-set'), ...credentialFields }),
   v.object({ type: v.literal('credential-removed'), user: name, mechanism }),
-  v.object({ type: v.literal('acl-added'), ...acl }),
+  v.object({ type: v.literal('acl-added'), ...aclFields }),
   v.object({ type: v.literal('acl-removed'), id: aclId }),
-  v.object({ type: v.literal('quota-set'), ...quota }),
+  v.object({ type: v.literal('quota-set'), ...quotaFields }),
   v.object({ type: v.literal('quota-removed'), entity, key: name }),
   v.object({ type: v.literal('secret-made'), secret: secretSchema }),
 )

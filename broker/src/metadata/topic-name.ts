@@ -53,8 +53,8 @@ function nameFault(name: string): string | null {
   if (name === '.' || name === '..') return 'is a reserved directory name'
   if (name.length > TOPIC_NAME_CHARS_MAX)
     return `has ${name.length} characters, at most ${TOPIC_NAME_CHARS_MAX} are allowed`
-  const wrong = /[^a-zA-Z0-9._-]/.exec(name)
-  return wrong === null ? null : `contains ${quoted(wrong[0])}; allowed are a-z A-Z 0-9 . _ -`
+  const invalidCharacter = /[^a-zA-Z0-9._-]/.exec(name)
+  return invalidCharacter === null ? null : `contains ${quoted(invalidCharacter[0])}; allowed are a-z A-Z 0-9 . _ -`
 }
 
 function quoted(text: string): string {

@@ -14,7 +14,8 @@ import { awaitProposal } from './proposal-wait.ts'
 const WAIT_MS_MAX = 5000
 
 /**
- * Resolves when `acknowledgedEnd` is committed; null if there is nothing to wait for. Errors: those of ServingErrors.
+ * Resolves when `acknowledgedEnd` is committed; null if there is nothing to wait for. Rejects with an error from
+ * ServingErrors if the replica stops serving.
  */
 export function awaitAcknowledged(
   parts: ReplicaParts,

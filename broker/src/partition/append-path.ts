@@ -85,29 +85,29 @@ export class AppendPath implements Tickable {
    * @param batch exactly one RecordBatch v2. The caller must not modify it afterwards; offset and epoch are written
    * into it.
    * @param done called exactly once, immediately or later, and in call order for the same `acks` and kind of encoder.
-   * The outcome reports the durability. Errors, in the outcome: those of `checkClientBatch`; NOT_LEADER_OR_FOLLOWER,
+   * The outcome reports the durability. Errors in the outcome: any from `checkClientBatch`, NOT_LEADER_OR_FOLLOWER,
    * LEADER_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, OVERLOADED,
    * DISK_FULL, REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
     const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
-    const waits = this.#election.mustWait(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
-    const unavailable = waits ? null : this.#parts.errors.current()
+    const mustWait = this.#election.mustWait(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
+    const unavailable = mustWait ? null : this.#parts.errors.current()
     const rules = rulesFor(this.#rules, options)
     const checked = unavailable ?? checkClientBatch(batch, rules, this.#parts, isEncoderTrusted)
-    if (waits) this.#election.add({ batch, checked, options, done })
+    if (mustWait) this.#election.add({ batch, checked, options, done })
     else this.#appendInOrder(batch, checked, options, done)
   }
 
   /**
-   * Proposes the batches that waited for this election right away, which saves each replica a flush. The new leader
+   * Immediately proposes the batches that waited for this election, which saves each replica a flush. The new leader
    * does not know the high watermark yet. A batch therefore qualifies only if it can be validated without the high
    * watermark and has `acks=all`.
    */
   onElected(): void {
     const { producers, errors } = this.#parts
     const { trusted, foreign } = this.#validationOrder
-    if (errors.final !== null || producers.isBeingRebuilt || !trusted.isIdle || !foreign.isIdle) return
+    if (errors.terminalError !== null || producers.isBeingRebuilt || !trusted.isIdle || !foreign.isIdle) return
     if (this.#config.recordCountMax >= 0) return
     this.#election.offer(({ batch, checked, options, done }) => {
       if (checked instanceof Promise || checked instanceof StratalogError) return false
@@ -166,8 +166,8 @@ export class AppendPath implements Tickable {
 
   tick(nowMs: number): boolean {
     if (this.waiterCount === 0) return false
-    this.#commitWaiters.expire(nowMs, this.#timedOut)
-    this.#writeWaiters.expire(nowMs, this.#timedOut)
+    this.#commitWaiters.expire(nowMs, this.#timeoutOutcome)
+    this.#writeWaiters.expire(nowMs, this.#timeoutOutcome)
     return true
   }
 
@@ -184,7 +184,7 @@ export class AppendPath implements Tickable {
     return this.#error('OVERLOADED', text)
   }
 
-  readonly #timedOut = (): { kind: 'error'; error: StratalogError } => ({
+  readonly #timeoutOutcome = (): { kind: 'error'; error: StratalogError } => ({
     kind: 'error',
     error: this.#error('REQUEST_TIMED_OUT', 'the batch was not acknowledged within timeout_ms'),
   })
@@ -245,13 +245,13 @@ export class AppendPath implements Tickable {
     if (logAppendTimeMs !== -1) stampAppendTime(batch, 0, logAppendTimeMs)
     const proposed = group.propose(batch, header.lastOffsetDelta + 1)
     if (proposed.kind !== 'accepted') return proposalError(proposed, this.#parts)
-    context.diskSpace.spend(batch.length)
-    traffic.written(header.lastOffsetDelta + 1, batch.length)
+    context.diskSpace.reserve(batch.length)
+    traffic.recordWrite(header.lastOffsetDelta + 1, batch.length)
     const { base: baseOffset, end, term: leaderEpoch } = proposed
     if (producer === null) producers.advanceTo(end)
     else producers.append(producer, { baseOffset, lastOffset: end - 1, leaderEpoch, logAppendTimeMs }, nowMs)
     this.#respondAt(end, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: false }, options, done)
-    group.proposed()
+    group.drainIfLarge()
     return null
   }
 

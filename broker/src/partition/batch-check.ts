@@ -38,7 +38,7 @@ interface Candidate {
   readonly batch: Buffer
   readonly header: BatchHeader
   readonly limits: Required<RecordCheckOptions>
-  readonly target: PartitionName
+  readonly partitionName: PartitionName
 }
 
 /** Records validated before yielding to the event loop, about 4 ms of work. */
@@ -48,7 +48,7 @@ const NO_LIMIT = Number.POSITIVE_INFINITY
 /**
  * Allows one decompression at a time per process. A batch may expand to 256 MiB, the maximum that a consumer accepts.
  */
-const decompression = new Semaphore(1)
+const decompressionLock = new Semaphore(1)
 
 /**
  * Returns the header of a valid batch, a recompressed batch that replaces it, or the error that rejects it. Returns a
@@ -57,7 +57,7 @@ const decompression = new Semaphore(1)
  * @param batch must not be modified until the result is available. A missing maximum timestamp is written into its
  * header.
  * @param isEncoderTrusted whether Stratalog's own code encoded the records.
- * Errors: those of `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_REQUEST for a
+ * Errors: any from `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_REQUEST for a
  * transactional batch if the feature level is too low; INVALID_PRODUCER_EPOCH if its epoch is too high for a marker to
  * end the transaction.
  */
@@ -81,7 +81,7 @@ export function checkClientBatch(
   }
   const keepsCodec = compression === null || compression.codec === header.codec
   if (keepsCodec && isEncoderTrusted && isHeaderSufficient(header, rules)) return header
-  const candidate: Candidate = { batch, header, limits: limitsOf(header, rules), target }
+  const candidate: Candidate = { batch, header, limits: limitsOf(header, rules), partitionName: target }
   if (keepsCodec) return checkRecords(candidate)
   const readRecords = (): Promise<Buffer | StratalogError> => readChecked(candidate)
   return recompress({ batch, header, rule: compression, maxBatchBytes, target, readRecords })
@@ -108,15 +108,15 @@ function limitsOf({ codec }: BatchHeader, rules: BatchRules): Candidate['limits'
 function checkRecords(candidate: Candidate): CheckedBatch | Promise<CheckedBatch> {
   const { batch, header, limits } = candidate
   if (header.codec !== 'none') {
-    return decompression.run(async () => {
+    return decompressionLock.run(async () => {
       const records = await readChecked(candidate)
       return isStratalogError(records) ? records : header
     })
   }
   if (passesQuickCheck(candidate)) return header
   const check = new RecordCheck(decodeBatchSync(batch), limits)
-  if (check.run(RECORDS_PER_STEP_MAX)) return conclude(candidate, check) ?? header
-  return finishCheck(check).then(() => conclude(candidate, check) ?? header)
+  if (check.run(RECORDS_PER_STEP_MAX)) return applyCheckResult(candidate, check) ?? header
+  return finishCheck(check).then(() => applyCheckResult(candidate, check) ?? header)
 }
 
 function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
@@ -127,17 +127,24 @@ function passesQuickCheck({ batch, header, limits }: Candidate): boolean {
 
 /** Validates the records and returns them uncompressed, or returns the error that rejects the batch. */
 async function readChecked(candidate: Candidate): Promise<Buffer | StratalogError> {
-  const { batch, header, limits, target } = candidate
+  const { batch, header, limits, partitionName } = candidate
   const isCompressed = header.codec !== 'none'
   try {
     const reader = isCompressed ? await decodeClientBatch(batch) : decodeBatchSync(batch)
     const check = new RecordCheck(reader, limits)
     await finishCheck(check)
-    return conclude(candidate, check) ?? (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
+    return (
+      applyCheckResult(candidate, check) ??
+      (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
+    )
   } catch (error) {
-    if (!(error instanceof CorruptMessageError)) return toRejection(error, target)
+    if (!(error instanceof CorruptMessageError)) return toRejection(error, partitionName)
     const text = `the records of the batch cannot be read: ${error.reason}`
-    return new StratalogError('INVALID_RECORD', text, { ...target, metadata: { reason: error.reason }, cause: error })
+    return new StratalogError('INVALID_RECORD', text, {
+      ...partitionName,
+      metadata: { reason: error.reason },
+      cause: error,
+    })
   }
 }
 
@@ -150,8 +157,11 @@ async function finishCheck(check: RecordCheck): Promise<void> {
  * Returns the error for the invalid records that a finished check found. If there are none, fixes up the header and
  * returns null.
  */
-function conclude({ batch, header, limits, target }: Candidate, check: RecordCheck): StratalogError | null {
-  if (check.fault !== null) return new InvalidRecordsError(check.faults, header.recordCount, limits, target)
+function applyCheckResult(
+  { batch, header, limits, partitionName }: Candidate,
+  check: RecordCheck,
+): StratalogError | null {
+  if (check.fault !== null) return new InvalidRecordsError(check.faults, header.recordCount, limits, partitionName)
   // Some encoders omit the maximum timestamp, but timestamp lookups and retention need it. Kafka corrects it too.
   if (header.maxTimestamp !== check.maxTimestamp) stampMaxTimestamp(batch, 0, check.maxTimestamp)
   return null

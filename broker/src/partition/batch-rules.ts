@@ -14,12 +14,14 @@ export interface CompressionRule {
   readonly isOptional: boolean
 }
 
-/** Limits are inclusive, and infinite if the topic has none. */
+/** The rules for the batches of one topic. Limits are inclusive, and infinite if the topic has none. */
 export interface BatchRules {
   readonly maxBatchBytes: number
-  /** True for compacted topics. */
+  /** Whether every record must have a key, as in compacted topics. */
   readonly needsKeys: boolean
+  /** How far a record's timestamp may lie before the broker's time. */
   readonly timestampBeforeMaxMs: number
+  /** How far a record's timestamp may lie after the broker's time. */
   readonly timestampAfterMaxMs: number
   /** Maximum decompressed size of each record in a compressed batch. */
   readonly decompressedRecordBytesMax: number

@@ -10,7 +10,7 @@ const LOG = `${REPLICA_DIRECTORY}/00000000000000000000.log`
 
 async function filledSet(): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], tailBytes: 0 })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 12; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 100 }))
   await set.runUntilCaughtUp()
   return set
@@ -143,7 +143,7 @@ test('a leader that finds corruption in a read stops leading and voting', async 
   await set.run(10_000)
   assert.equal(set.leaderId, null, 'one intact replica of three is no majority')
   set.heal()
-  await set.elected([2, 3])
+  await set.awaitLeader([2, 3])
   await rebuild(set, 1)
 })
 
@@ -159,7 +159,7 @@ test('a quiescent group replaces a corrupt leader, also if the first notice is l
   await set.run(5000)
   assert.equal(lostCount, 2, 'nothing else wakes the others')
   assert.equal(set.leaderId, null)
-  await set.elected([2, 3])
+  await set.awaitLeader([2, 3])
   await rebuild(set, 1)
 })
 

@@ -12,7 +12,7 @@ const PRODUCER: ClientBatchOptions = { producerId: 7 }
 /** Stops the leader, broker 1, and the brokers in `others`. */
 async function orphaned(...others: readonly number[]) {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], awakeGroupsMax: 0 })
-  await set.elected([1])
+  await set.awaitLeader([1])
   await set.produce(clientBatch('a', PRODUCER))
   await set.run(3000)
   for (const brokerId of [1, ...others]) set.crash(brokerId, null)

@@ -17,7 +17,7 @@ export class ElectionWait<Batch> {
   readonly #parts: ReplicaParts
   readonly #changes: Listeners
   readonly #proceed: (batch: Batch) => void
-  /** Null while no election is awaited. */
+  /** The waiting batches; null while no election is awaited. */
   #waiting: Batch[] | null = null
 
   /**
@@ -74,7 +74,7 @@ export class ElectionWait<Batch> {
   /** Whether this replica may still become the serving leader. */
   #mayBecomeLeader(): boolean {
     const { group, errors, context } = this.#parts
-    if (group.isServing || errors.final !== null || context.dormant?.isEnabled !== true) return false
+    if (group.isServing || errors.terminalError !== null || context.dormant?.isEnabled !== true) return false
     const { leaderId } = group
     return leaderId === null || leaderId === context.brokerId || !context.groups.isUp(leaderId)
   }

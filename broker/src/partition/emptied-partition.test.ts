@@ -6,7 +6,7 @@ import { ReplicaSet } from '../testing/replica-set.ts'
 
 test('retention empties a log whose records were all deleted, and a reader at its end can continue', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 3; i++) await set.produce(clientBatch(`b${i}`, { timestamp: set.clock.nowMs() }))
   await set.runUntilCaughtUp()
   const { visibleEnd } = set.at(1).bounds()
@@ -16,7 +16,7 @@ test('retention empties a log whose records were all deleted, and a reader at it
   // The next leader appends a control batch.
   set.at(set.leaderId!).transferLeadership(set.leaderId === 1 ? 2 : 1)
   await set.run(1_000)
-  await set.elected()
+  await set.awaitLeader()
   await set.runUntilCaughtUp()
   for (const partition of set.partitions) {
     assert.ok(partition.describe().logBytes > 0)

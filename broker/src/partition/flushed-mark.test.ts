@@ -14,7 +14,7 @@ function markOf({ environment }: ReplicaHost): number {
 
 async function filledSet(): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 12; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 100 }))
   await set.runUntilCaughtUp()
   return set
@@ -68,7 +68,7 @@ test('a power loss at any step of a truncation below the stored flushed end is n
     const end = set.at(old).bounds().logEndOffset
     assert.equal(markOf(host), end, 'the truncation will go below the stored end')
     const others = [1, 2, 3].filter((id) => id !== old)
-    await set.elected(others)
+    await set.awaitLeader(others)
     await set.produce(clientBatch('kept'))
     host.fileSystem.stopAtOperation(host.fileSystem.counters.mutations + step)
     set.heal()

@@ -10,7 +10,7 @@ const BACK_TO_LEADER = 'NOT_LEADER_OR_FOLLOWER'
 async function start(t: TestContext): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   t.after(() => set.close())
-  await set.elected([1])
+  await set.awaitLeader([1])
   await set.produce(clientBatch('a'))
   await set.runUntilCaughtUp()
   return set
@@ -99,7 +99,7 @@ test('a follower redirects its clients after an election, and when it is no long
   const set = await start(t)
   const follower = set.at(3).asFollower()!
   set.at(1).transferLeadership(2)
-  await set.elected([2])
+  await set.awaitLeader([2])
   await set.runUntilCaughtUp()
   assert.deepEqual(
     [follower.fault()?.code, set.at(3).asFollower()!.fault(), set.at(2).asFollower()],

@@ -50,8 +50,9 @@ export class FollowerPath implements FetchedRecords {
   }
 
   /**
-   * See KafkaReadPath.fault. If this follower cannot serve, that error takes precedence over the epoch check. After an
-   * epoch error, clients would keep waiting for this follower instead of going to the leader.
+   * Returns the error that prevents serving a client, or null; see KafkaReadPath.fault. If this follower cannot serve,
+   * that error takes precedence over the epoch check, because after an epoch error clients would keep waiting for this
+   * follower instead of going to the leader.
    */
   fault(knownEpoch = -1): StratalogError | null {
     return this.#servingError() ?? this.#records.fault(knownEpoch)
@@ -68,7 +69,7 @@ export class FollowerPath implements FetchedRecords {
     return isAvailable ? null : this.#redirectToLeader(`does not have offset ${offset}`)
   }
 
-  /** As {@link rangeFault}; OFFSET_NOT_AVAILABLE for an offset that this follower does not know to be committed yet. */
+  /** Like {@link rangeFault}, but also returns OFFSET_NOT_AVAILABLE for an offset beyond the local high watermark. */
   async positionFault(offset: number): Promise<StratalogError | null> {
     const { group, topic, partition } = this.#parts
     const fault = this.rangeFault(offset)
@@ -79,12 +80,12 @@ export class FollowerPath implements FetchedRecords {
 
   /** See KafkaReadPath.read. */
   read(offset: number, maxBytes: number, options?: RecordReadOptions): Promise<RecordRead> {
-    return this.#withinRange(offset, this.#records.read(offset, maxBytes, options))
+    return this.#redirectIfOutOfRange(offset, this.#records.read(offset, maxBytes, options))
   }
 
   /** See ReadPath.read. */
   readData(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
-    return this.#withinRange(offset, this.#readPath.readOnFollower(offset, maxBytes, options))
+    return this.#redirectIfOutOfRange(offset, this.#readPath.readOnFollower(offset, maxBytes, options))
   }
 
   endOfEpoch(epoch: number): Promise<EpochEnd | null> {
@@ -92,7 +93,7 @@ export class FollowerPath implements FetchedRecords {
   }
 
   /** Turns OFFSET_OUT_OF_RANGE into a redirect, because retention may delete the offset during the read. */
-  async #withinRange<Read>(offset: number, read: Promise<Read>): Promise<Read> {
+  async #redirectIfOutOfRange<Read>(offset: number, read: Promise<Read>): Promise<Read> {
     try {
       return await read
     } catch (error) {
@@ -103,7 +104,7 @@ export class FollowerPath implements FetchedRecords {
 
   #servingError(): StratalogError | null {
     const { errors, group } = this.#parts
-    if (errors.final !== null || group.leaderId === null) return errors.current()
+    if (errors.terminalError !== null || group.leaderId === null) return errors.current()
     if (group.leaderEpoch > this.#leaderEpoch) return this.#redirectToLeader('has a new leader')
     if (!group.isConnectedVoter) return this.#redirectToLeader('is disconnected from its leader, or is not a voter')
     return group.isLagging ? this.#redirectToLeader('lags behind its leader') : null
@@ -121,7 +122,7 @@ export class FollowerPath implements FetchedRecords {
  * order. Empty unless this replica is the serving leader.
  */
 export function readableFollowers({ log, group, errors, context }: ReplicaParts, offset: number): number[] {
-  if (errors.final !== null || !group.isServing) return []
+  if (errors.terminalError !== null || !group.isServing) return []
   // Followers of release 0.2.0 would redirect every client back to the leader.
   if (!context.features.allows('follower-fetch')) return []
   if (offset < log.readableFrom || offset > group.highWatermark) return []

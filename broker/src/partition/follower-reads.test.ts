@@ -6,7 +6,7 @@ import { labelsIn } from '../testing/set-workload.ts'
 
 test('a follower serves records that are committed and on its own disk, and reports new ones', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('a'))
   await set.runUntilCaughtUp()
   assert.deepEqual([...(await labelsIn(set.at(3))).values()], ['a'])
@@ -29,7 +29,7 @@ test('a follower serves records that are committed and on its own disk, and repo
 test('with flush.policy=replicated, reads from followers wait for the disk', async () => {
   const config = { flushPolicy: 'replicated' } as const
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config })
-  await set.elected()
+  await set.awaitLeader()
   // The first record waits for the partition's directory to be created.
   await set.produce(clientBatch('first'))
   await set.run(1_000)
@@ -50,7 +50,7 @@ test('with flush.policy=replicated, reads from followers wait for the disk', asy
 test('a replica that was down for longer than the retention restarts at the leader log start', async () => {
   const config = { retentionMs: 1_000, segmentMaxAgeMs: 500, segmentBytesMax: 2_000 }
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config })
-  await set.elected()
+  await set.awaitLeader()
   const produce = (label: string) => set.produce(clientBatch(label, { timestamp: set.clock.nowMs(), valueBytes: 500 }))
   for (let i = 0; i < 10; i++) await produce(`old${i}`)
   await set.runUntilCaughtUp()
@@ -82,7 +82,7 @@ test('a replica that was down for longer than the retention restarts at the lead
   assert.equal(set.at(3).bounds().logStartOffset, logStartOffset)
   await set.runUntilCaughtUp()
   set.at(set.leaderId!).transferLeadership(3)
-  await set.elected([3])
+  await set.awaitLeader([3])
   assert.equal((await produce('by 3')).kind, 'ok')
   await set.runUntilCaughtUp()
   set.assertIdentical()
@@ -92,7 +92,7 @@ test('a replica that was down for longer than the retention restarts at the lead
 test('a new replica deletes old records when its leader does, although they arrived late', async () => {
   const config = { retentionMs: 10_000, segmentMaxAgeMs: 500, segmentBytesMax: 2_000 }
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config })
-  await set.elected([1])
+  await set.awaitLeader([1])
   const produce = (label: string) => set.produce(clientBatch(label, { timestamp: set.clock.nowMs(), valueBytes: 500 }))
   await set.stop(3)
   for (let i = 0; i < 10; i++) await produce(`old${i}`)
@@ -127,7 +127,7 @@ test('a restart at the leader log start that a crash interrupts at any step is c
   for (let step = 1, finished = false; !finished; step++) {
     const config = { retentionMs: 1_000, segmentMaxAgeMs: 500, segmentBytesMax: 2_000 }
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config, seed: step })
-    await set.elected()
+    await set.awaitLeader()
     const produce = (label: string) =>
       set.produce(clientBatch(label, { timestamp: set.clock.nowMs(), valueBytes: 500 }))
     for (let i = 0; i < 4; i++) await produce(`old${i}`)

@@ -17,9 +17,9 @@ class Disks implements ReplicaDiskSpace {
     return this.full.size + this.exhausted.size === 0
   }
 
-  spend(): void {}
+  reserve(): void {}
 
-  written(): void {}
+  onWritten(): void {}
 
   acceptsRecords(brokerId: number): boolean {
     return !this.full.has(brokerId) && this.acceptsReplicatedRecords(brokerId)
@@ -32,8 +32,8 @@ class Disks implements ReplicaDiskSpace {
 
 async function started(): Promise<{ set: ReplicaSet; disks: Disks }> {
   const disks = new Disks()
-  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], room: disks })
-  await set.elected()
+  const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], diskSpace: disks })
+  await set.awaitLeader()
   for (let i = 0; i < 5; i++) assert.equal((await set.produce(clientBatch(`b${i}`))).kind, 'ok')
   await set.runUntilCaughtUp()
   return { set, disks }
@@ -65,7 +65,7 @@ test('a follower with a full disk gets no records but still votes, and catches u
   await set.run(3000)
   assert.equal(set.leaderId, null)
   disks.exhausted.clear()
-  const leader = await set.elected([2])
+  const leader = await set.awaitLeader([2])
   assert.equal(leader.bounds().visibleEnd, 40)
   assert.equal(codeOf(await set.produce(clientBatch('b40'))), 'ok')
   await set.open(1)

@@ -17,7 +17,7 @@ export const INVALID_RECORDS_MAX = 100_000
 const LISTED_MAX = 100
 
 /**
- * INVALID_TIMESTAMP if any record has an invalid timestamp, else INVALID_RECORD.
+ * The code is INVALID_TIMESTAMP if any record has an invalid timestamp, else INVALID_RECORD.
  *
  * Metadata: `recordIndex` and `reason` of the first invalid record, `recordIndexes` (comma-separated),
  * `invalidRecordCount`.
@@ -34,13 +34,15 @@ export class InvalidRecordsError extends StratalogError {
   /** @param faults must not be empty. */
   constructor(faults: readonly RecordFault[], recordCount: number, limits: RecordCheckOptions, target: PartitionName) {
     const first = faults[0]!
-    const shown = faults.find(({ kind }) => kind === 'timestamp') ?? first
+    const reportedFault = faults.find(({ kind }) => kind === 'timestamp') ?? first
     const subject =
-      shown.recordIndex < recordCount ? `record ${shown.recordIndex} of the batch` : 'the end of the batch'
+      reportedFault.recordIndex < recordCount
+        ? `record ${reportedFault.recordIndex} of the batch`
+        : 'the end of the batch'
     const total = faults.length === 1 ? '' : `; ${faults.length} of its ${recordCount} records are invalid`
-    const code = shown.kind === 'timestamp' ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD'
+    const code = reportedFault.kind === 'timestamp' ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD'
     const indexes = Uint32Array.from(faults, ({ recordIndex }) => recordIndex)
-    super(code, `${subject} ${explain(shown, limits, target.topic)}${total}`, {
+    super(code, `${subject} ${explain(reportedFault, limits, target.topic)}${total}`, {
       topic: target.topic,
       partition: target.partition,
       metadata: {

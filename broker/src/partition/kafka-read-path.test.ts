@@ -105,14 +105,14 @@ async function handOver(set: ReplicaSet): Promise<Partition> {
   const before = set.leaderId!
   set.at(before).transferLeadership(before === 1 ? 2 : 1)
   await set.run(500)
-  await set.elected()
+  await set.awaitLeader()
   await set.runUntilCaughtUp()
   return set.at(set.leaderId!)
 }
 
 test('control batches are excluded at both ends of the range, and a reader may be positioned inside them', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 3; i++) await set.produce(clientBatch(`a${i}`))
   const firstEpoch = set.at(set.leaderId!).records.range().leaderEpoch
   let leader = await handOver(set)
@@ -138,7 +138,7 @@ test('control batches are excluded at both ends of the range, and a reader may b
 
 test('the range starts after leading control batches, and an emptied log keeps the position of its readers', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 3; i++) await set.produce(clientBatch(`a${i}`, { timestamp: set.clock.nowMs() }))
   let leader = await handOver(set)
   const deletion = leader.deleteRecords(null)
@@ -166,7 +166,7 @@ test('after compaction the end still follows a record', async () => {
     deleteRetentionMs: 0,
   } as const
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config, tailBytes: 0 })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 12; i++) await set.produce(keyedClientBatch([['k', i === 11 ? null : `${i} ${'.'.repeat(90)}`]]))
   const leader = await handOver(set)
   for (let round = 0; round < 3; round++) {
@@ -191,7 +191,7 @@ test('after compaction the end still follows a record', async () => {
 
 test('a deposed leader that has not noticed never reports an offset as out of range', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('a'))
   const deposed = set.at(set.leaderId!)
   const { end, leaderEpoch } = deposed.records.range()

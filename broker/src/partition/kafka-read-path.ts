@@ -9,7 +9,7 @@
  * Commit markers are hidden as well. Abort markers are returned, because clients filter out aborted records themselves.
  * Offsets without a batch are gaps, as after compaction. A reader's position may be anywhere from the log start to the
  * high watermark.
- * Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, and those of {@link ServingErrors}.
+ * Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, and any error from {@link ServingErrors}.
  */
 import { type Offset, StratalogError, toOffset } from '@stratalog/proto'
 import {
@@ -26,7 +26,7 @@ import type { ReadOptions } from '../log/segment-read.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import type { Isolation, ReplicaParts } from './partition-types.ts'
-import { PartitionRead, piecesOf, withoutDeleted } from './read-path.ts'
+import { PartitionRead, visibleSlicesOf, withoutDeleted } from './read-path.ts'
 
 export interface RecordRange {
   /** The offset of the first record; the end if there is none. */
@@ -68,8 +68,8 @@ export interface EpochEnd {
 export type RecordReads = Pick<KafkaReadPath, keyof KafkaReadPath>
 
 /** How long a leader waits for its followers to confirm its leadership. */
-const CONFIRMATION_MS = 1000
-const SEARCH_BYTES = 64 * 1024
+const CONFIRMATION_TIMEOUT_MS = 1000
+const EPOCH_END_READ_BYTES = 64 * 1024
 
 export class KafkaReadPath {
   readonly #parts: ReplicaParts
@@ -83,7 +83,7 @@ export class KafkaReadPath {
     this.#changes = changes
   }
 
-  /** Neither start nor end ever decreases. O(1). */
+  /** The range of offsets that Kafka clients see. Neither its start nor its end ever decreases. O(1). */
   range(): RecordRange {
     const { log, group } = this.#parts
     const { highWatermark, leaderEpoch } = group
@@ -130,8 +130,8 @@ export class KafkaReadPath {
     const { log, group } = this.#parts
     if (log.resumeOffset(offset) < log.readableFrom) return this.#outOfRange(offset)
     if (offset <= group.highWatermark) return null
-    const isBeyond = offset > log.logEndOffset && (await this.#isStillLeader())
-    if (isBeyond && offset > log.logEndOffset) return this.#outOfRange(offset)
+    const isConfirmedBeyondEnd = offset > log.logEndOffset && (await this.#isStillLeader())
+    if (isConfirmedBeyondEnd && offset > log.logEndOffset) return this.#outOfRange(offset)
     return offset <= group.highWatermark
       ? null
       : this.#notAvailable(
@@ -162,7 +162,7 @@ export class KafkaReadPath {
         const read = await readRecordBatches(log, toOffset(from), end, maxBytes, { memory, admission })
         const hasTransactions = isolation === 'committed' && read.chunks.some(hasTransactional)
         const aborted = hasTransactions
-          ? await log.transactions.aborted(toOffset(from), toOffset(read.nextOffset))
+          ? await log.transactions.abortedTransactions(toOffset(from), toOffset(read.nextOffset))
           : NONE
         if (hasTransactions && from < log.logStartOffset) throw this.#outOfRange(offset)
         // Compaction may have removed the information on which batches are aborted.
@@ -171,7 +171,7 @@ export class KafkaReadPath {
         return new RecordRead(read, aborted)
       }
     } catch (error) {
-      throw errors.finalForClients() ?? publicError(error, this.#parts)
+      throw errors.terminalErrorForClients() ?? publicError(error, this.#parts)
     }
   }
 
@@ -188,7 +188,7 @@ export class KafkaReadPath {
     if (known === null) return { epoch, endOffset: this.range().start }
     if (known.endOffset >= group.highWatermark) return { epoch: known.epoch, endOffset: group.highWatermark }
     const from = Math.max(known.endOffset, log.readableFrom)
-    const { chunks, nextOffset } = await this.#parts.context.lookups.run(() => this.read(from, SEARCH_BYTES))
+    const { chunks, nextOffset } = await this.#parts.context.lookups.run(() => this.read(from, EPOCH_END_READ_BYTES))
     const [first] = chunks
     return { epoch: known.epoch, endOffset: first === undefined ? nextOffset : baseOffsetOf(first, 0) }
   }
@@ -213,7 +213,7 @@ export class KafkaReadPath {
         cancel()
         resolve(isLeader)
       }
-      const cancel = context.ticks.clock.schedule(CONFIRMATION_MS, () => end(false))
+      const cancel = context.ticks.clock.schedule(CONFIRMATION_TIMEOUT_MS, () => end(false))
       const stopListening = this.#changes.add(() => {
         if (errors.current() !== null) end(false)
       })
@@ -232,7 +232,7 @@ export class KafkaReadPath {
   }
 }
 
-/** See {@link KafkaReadPath.read}. Errors: those of PartitionLog.read. */
+/** Reads the batches that Kafka clients see, as in {@link KafkaReadPath.read}. Fails as `PartitionLog.read` does. */
 export async function readRecordBatches(
   log: PartitionLog,
   from: Offset,
@@ -245,7 +245,7 @@ export async function readRecordBatches(
     if (next >= endOffset) return new PartitionRead([], next)
     const { chunks, nextOffset } = await log.read(next, endOffset, maxBytes, options)
     if (chunks.length === 0) return new PartitionRead([], nextOffset)
-    const pieces = piecesOf(
+    const pieces = visibleSlicesOf(
       withoutDeleted(new PartitionRead(chunks, nextOffset), log.readableFrom).chunks,
       isForClients,
     )

@@ -37,7 +37,7 @@ export interface LogDetails {
 export function describeReplica({ topicId, generation }: PartitionSpec, parts: ReplicaParts): PartitionDescription {
   const { topic, partition, log, group, producers, errors } = parts
   const { members, leaderId, leaderEpoch } = group
-  const states = errors.final === null ? group.replicaStates() : []
+  const states = errors.terminalError === null ? group.replicaStates() : []
   return {
     topic,
     topicId,
@@ -64,11 +64,11 @@ export class ReplicaInspection {
   /** When this replica learned of the current leader epoch, in ms since 1970. */
   leaderSinceMs = 0
   /** When the replica was opened with an empty log, ms since 1970; null if it had batches. */
-  readonly openedEmptyMs: number | null
+  readonly openedEmptyAtMs: number | null
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts
-    this.openedEmptyMs = parts.log.sizeBytes === 0 ? parts.context.ticks.clock.nowMs() : null
+    this.openedEmptyAtMs = parts.log.sizeBytes === 0 ? parts.context.ticks.clock.nowMs() : null
   }
 
   onLeadership(): void {
@@ -116,7 +116,7 @@ const SEGMENTS_MAX = 200
 /** Limit on reported leaders, because each may need a disk read. */
 const LEADERS_MAX = 50
 
-/** Errors: those of PartitionLog.read. */
+/** Fails as `PartitionLog.read` does. */
 async function detailsOf({ log }: Pick<ReplicaParts, 'log'>): Promise<LogDetails> {
   const { segments, epochs, flushedEndOffset } = log
   const leaders: Leadership[] = []

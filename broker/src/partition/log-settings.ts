@@ -29,7 +29,8 @@ export class LogSettings {
     const onStored = (): void => {
       if (this.#latest === config) this.#log.updateConfig(logConfigOf(config))
     }
-    // Until this is stored, the log keeps syncing before it acknowledges. A store failure stops the replica elsewhere.
+    // Until this is stored, the log keeps syncing before it acknowledges. If the store fails, other code stops the
+    // replica.
     this.#state.enableAcksBeforeSync().then(onStored, () => undefined)
   }
 }

@@ -21,7 +21,7 @@ async function reconciled(
 
 async function filledSet(brokerIds: readonly number[], batchCount = 20): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < batchCount; i++) await set.produce(clientBatch(`b${i}`))
   return set
 }
@@ -54,7 +54,7 @@ test('all replicas are replaced in one change, the leader included, with no paus
     return isOut()
   }, 'the new members')
   const before = set.clock.nowMs()
-  await set.elected([4, 5, 6])
+  await set.awaitLeader([4, 5, 6])
   assert.ok(set.clock.nowMs() - before <= 300, `${set.clock.nowMs() - before} ms without a leader`)
   for (const brokerId of [1, 2, 3]) {
     await set.stop(brokerId)
@@ -95,7 +95,7 @@ test('learners do not vote, and learn what is committed', async () => {
   await set.run(5_000)
   assert.equal(set.leaderId, null, 'one voter and two learners are no majority')
   set.heal()
-  await set.elected()
+  await set.awaitLeader()
   // One voter becomes a learner, one learner becomes a voter, and the other is removed.
   await reconciled(set, replicasOn(1, 2, 4), replicasOn(3))
   assert.deepEqual([set.at(1).members().voters, set.at(1).members().learners], [[1, 2, 4], [3]])
@@ -185,7 +185,7 @@ test('membership changes are the same bytes in all logs, and are not shown to re
 
 test('a new replica catches up within the byte limit', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], tailBytes: 0, catchUpBytesPerSecond: 200_000 })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 40; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 50_000 }))
   await set.runUntilCaughtUp()
   const before = set.clock.nowMs()
@@ -201,7 +201,7 @@ test('a new replica catches up within the byte limit', async () => {
 
 test('a leader that has just started does not consider a lagging replica caught up', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], tailBytes: 0, catchUpBytesPerSecond: 200_000 })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 20; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 150_000 }))
   await set.add(2)
   await reconciled(set, replicasOn(1), replicasOn(2))
@@ -259,16 +259,16 @@ test('a silent replica stays live while another one repeatedly disconnects and r
 
 test('a leader whose log was truncated considers matching replicas caught up, even when all are silent', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected([1])
+  await set.awaitLeader([1])
   await set.produce(clientBatch('first'))
   set.isolate(1)
   for (let i = 0; i < 5; i++) set.send(clientBatch(`lost ${i}`), () => undefined, 'all', 1)
-  await set.elected([2, 3])
+  await set.awaitLeader([2, 3])
   await set.run(3000)
   set.heal()
   await set.runUntilCaughtUp()
   set.at(set.leaderId!).transferLeadership(1)
-  await set.elected([1])
+  await set.awaitLeader([1])
   await set.run(5000)
   const states = set.at(1).replicaStates()
   assert.deepEqual(

@@ -10,7 +10,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { Histogram } from '../runtime/histogram.ts'
 import type { ProduceFailure, ProduceOutcome } from './produce-outcome.ts'
 
-/** Called once. Must not throw. */
+/** Receives the outcome of producing a batch. Called once, and must not throw. */
 export type ProduceCallback = (outcome: ProduceOutcome) => void
 
 interface Waiter {
@@ -71,6 +71,7 @@ export class OffsetWaiters {
   }
 
   /**
+   * Queues a waiter.
    * @param endOffset exclusive. The waiter completes once the log reaches it and all earlier waiters have completed.
    * @param startMs the current monotonic time.
    */
@@ -84,7 +85,7 @@ export class OffsetWaiters {
       done,
     }
     this.#count++
-    this.#noteDeadline(startMs, timeoutMs)
+    this.#trackDeadline(startMs, timeoutMs)
   }
 
   /**
@@ -140,7 +141,7 @@ export class OffsetWaiters {
         callbacks.push(waiter.done)
         waiter.done = null
       } else {
-        this.#noteDeadline(waiter.startMs, waiter.timeoutMs)
+        this.#trackDeadline(waiter.startMs, waiter.timeoutMs)
       }
     }
     for (const done of callbacks) done(outcome)
@@ -159,7 +160,7 @@ export class OffsetWaiters {
     }
   }
 
-  #noteDeadline(startMs: number, timeoutMs: number): void {
+  #trackDeadline(startMs: number, timeoutMs: number): void {
     if (timeoutMs < NO_TIMEOUT) this.#earliestDeadlineMs = Math.min(this.#earliestDeadlineMs, startMs + timeoutMs)
   }
 

@@ -34,13 +34,13 @@ export interface FailedReplica {
 }
 
 /**
- * Claims the replica's directory, opens the log and the stored Raft state, and creates the partition with `make`.
- * Closes the log if that fails.
+ * Claims the replica's directory, opens the log and the stored Raft state, and calls `createPartition`. Closes the
+ * log if that fails.
  */
 export async function openReplica<T extends LogEventHandler>(
   spec: PartitionSpec,
   context: PartitionContext,
-  make: (log: PartitionLog, state: RaftGroupState, producers: ProducerStateUpdater) => T,
+  createPartition: (log: PartitionLog, state: RaftGroupState, producers: ProducerStateUpdater) => T,
   failed: FailedReplica | null,
 ): Promise<T> {
   const hasDirectory = await claimReplica(spec, context)
@@ -80,7 +80,7 @@ export async function openReplica<T extends LogEventHandler>(
       mustStore: failed !== null,
     })
     if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS_WARNING)
-    const opened = make(log, state, producers)
+    const opened = createPartition(log, state, producers)
     events.forwardTo(opened, state)
     return opened
   } catch (error) {
@@ -119,7 +119,7 @@ class LogEvents implements LogListener {
   }
 
   onWritten(writtenEndOffset: number, sizeBytes: number): void {
-    this.#context.diskSpace.written(sizeBytes)
+    this.#context.diskSpace.onWritten(sizeBytes)
     this.#partition?.onWritten(writtenEndOffset)
   }
 

@@ -69,10 +69,10 @@ test('replicas that compact at different times, or never, have the same last val
   for (const seed of fixedSeeds(3)) {
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], seed, config: CONFIG, tailBytes: 2_000 })
     const { random } = set
-    await set.elected()
+    await set.awaitLeader()
     let compactionCount = 0
     for (let index = 0; index < 120; index++) {
-      if (set.leaderId === null) await set.elected()
+      if (set.leaderId === null) await set.awaitLeader()
       const value = random() < 0.25 ? null : `${index} ${'x'.repeat(Math.floor(random() * 150))}`
       await set.produce(keyedClientBatch([[`key ${Math.floor(random() * 8)}`, value]]))
       const brokerId = random() < 0.5 ? 1 : 2
@@ -86,7 +86,7 @@ test('replicas that compact at different times, or never, have the same last val
         set.crash(crashed, { keep: 'random', seed: index })
         await set.run(3_000)
         await set.open(crashed)
-        await set.elected()
+        await set.awaitLeader()
       }
     }
     assert.ok(compactionCount > 8)
@@ -113,7 +113,7 @@ test('replicas that compact at different times, or never, have the same last val
 
 test('a tombstone stays until every member has it', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: CONFIG })
-  const leader = await set.elected()
+  const leader = await set.awaitLeader()
   await put(set, 'k', 'v')
   await set.runUntilCaughtUp()
   const before = leader.compaction.replicatedEnd
@@ -141,7 +141,7 @@ test('a tombstone stays until every member has it', async () => {
 async function learnerBehind(): Promise<ReplicaSet> {
   // Followers get entries from the files, not from memory.
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: CONFIG, tailBytes: 0 })
-  await set.elected([1])
+  await set.awaitLeader([1])
   await put(set, 'k', 'v')
   await set.add(4)
   await set.until(() => set.at(1).reconcile(replicasOn(1, 2, 3), replicasOn(4)) === 'done', 'the learner')
@@ -160,7 +160,7 @@ test('a learner is reported as lost if the next leader has removed tombstones th
   // Simulates a response from a deposed leader that does not know the learner.
   await compact(set.at(2), set.at(2).bounds().logEndOffset)
   assert.equal(set.at(1).transferLeadership(2).kind, 'started')
-  await set.elected([2])
+  await set.awaitLeader([2])
   set.heal()
   await set.until(() => set.host(4).lost.length > 0, 'the report')
   const [lost] = set.host(4).lost
@@ -174,7 +174,7 @@ test('a learner is not reported if the leader has the tombstones, or sent it the
   const set = await learnerBehind()
   await compact(set.at(2), set.at(1).compaction.replicatedEnd)
   assert.equal(set.at(1).transferLeadership(2).kind, 'started')
-  await set.elected([2])
+  await set.awaitLeader([2])
   set.heal()
   await set.runUntilCaughtUp()
   assert.equal('k' in (await stateOf(set.at(4))).values, false)
@@ -195,7 +195,7 @@ const WRITE_COUNT = 40
  */
 async function learnerWithinMerged(write: (set: ReplicaSet, index: number) => Promise<void>): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: CONFIG, tailBytes: 0 })
-  await set.elected([1])
+  await set.awaitLeader([1])
   for (let index = 0; index < 7; index++) await write(set, index)
   await set.add(4)
   await set.until(() => set.at(1).reconcile(replicasOn(1, 2, 3), replicasOn(4)) === 'done', 'the learner')
@@ -211,7 +211,7 @@ async function learnerWithinMerged(write: (set: ReplicaSet, index: number) => Pr
     await set.run(500)
   }
   assert.equal(set.at(1).transferLeadership(2).kind, 'started')
-  await set.elected([2])
+  await set.awaitLeader([2])
   set.heal()
   return set
 }
@@ -251,7 +251,7 @@ test('a learner is reported as lost if the next leader has merged a marker that 
 
 test('compacted topics reject records without a key', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], config: { cleanupPolicy: 'compact,delete' } })
-  const partition = await set.elected()
+  const partition = await set.awaitLeader()
   const keyless = (codec: 'none' | 'zstd' = 'none'): Buffer =>
     keyedClientBatch(
       [
@@ -281,14 +281,14 @@ test('compacted topics reject records without a key', async () => {
 
 test('cleanup.policy decides whether the log is compacted, and whether old segments are deleted', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], config: { ...CONFIG, cleanupPolicy: 'delete' } })
-  const partition = await set.elected()
+  const partition = await set.awaitLeader()
   await fill(set, 40, 'a')
-  assert.equal(partition.compaction.need(), null)
+  assert.equal(partition.compaction.assess(), null)
   const { quietConfig } = await import('../testing/quiet-config.ts')
   partition.updateConfig(quietConfig({ ...CONFIG, minCleanableDirtyRatio: 1 }))
-  assert.equal(partition.compaction.need()?.isWorthwhile, true)
+  assert.equal(partition.compaction.assess()?.isWorthwhile, true)
   await compact(partition, 0)
-  assert.equal(partition.compaction.need()?.isWorthwhile, false)
+  assert.equal(partition.compaction.assess()?.isWorthwhile, false)
   // With cleanup.policy=compact, age and size do not matter.
   const kept = partition.bounds().logStartOffset
   partition.updateConfig(quietConfig({ ...CONFIG, retentionMs: 1, retentionBytes: 1 }))
@@ -303,7 +303,7 @@ test('cleanup.policy decides whether the log is compacted, and whether old segme
 
 test('maxTimestamp does not find records that compaction has removed', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], config: CONFIG })
-  const partition = await set.elected()
+  const partition = await set.awaitLeader()
   const put = (key: string, timestamp: number) =>
     set.produce(keyedClientBatch([[key, '.'.repeat(300)]], 'none', timestamp))
   await put('a', 9_000)

@@ -24,7 +24,7 @@ import { type CompactionPlan, isWorthwhile } from '../log/compaction/compaction-
 import type { RaftGroupListener } from '../replication/raft-group-types.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import type { ReadPath } from './read-path.ts'
-import { type FinishedEnd, removableEnd } from './unfinished-jobs.ts'
+import { type FinishedEndQuery, removableEnd } from './unfinished-jobs.ts'
 
 /** How much compaction would remove, and whether it is worthwhile. */
 export interface CompactionNeed {
@@ -34,7 +34,7 @@ export interface CompactionNeed {
 }
 
 export interface PartitionRound
-  extends Omit<CompactionRound, 'config' | 'committedEnd' | 'isReplicated' | 'remembered'> {
+  extends Omit<CompactionRound, 'config' | 'committedEnd' | 'isReplicated' | 'trackedBaseOffsets'> {
   /**
    * Whether to merge empty batches; see compaction-merge.ts. This must be off while release 0.1.0 may be running,
    * because its replicas cannot resume replication inside a merged batch.
@@ -73,11 +73,11 @@ export class PartitionCompaction {
     this.#config = config
   }
 
-  /** Null for topics that are not compacted and for replicas that have failed. Cheap. */
-  need(): CompactionNeed | null {
+  /** Determines whether compaction is due. Null if the topic is not compacted or the replica has failed. Cheap. */
+  assess(): CompactionNeed | null {
     const config = this.#config
     const { log, errors } = this.#parts
-    if (!isCompacted(config) || errors.final !== null) return null
+    if (!isCompacted(config) || errors.terminalError !== null) return null
     const plan = log.compactionPlan(config, this.#compactableEnd())
     return { plan, isWorthwhile: isWorthwhile(plan, config), deleteRetentionMs: config.deleteRetentionMs }
   }
@@ -88,7 +88,7 @@ export class PartitionCompaction {
 
   /** How long compaction is overdue according to `max.compaction.lag.ms`; 0 if it is not. */
   get delayMs(): number {
-    return this.hasMaxLag ? (this.need()?.plan.overdueMs ?? 0) : 0
+    return this.hasMaxLag ? (this.assess()?.plan.overdueMs ?? 0) : 0
   }
 
   /**
@@ -97,16 +97,18 @@ export class PartitionCompaction {
    */
   async enforceMaxLag(): Promise<void> {
     const { log } = this.#parts
-    if (this.need()?.plan.isRollDue === true && log.state.kind === 'open') await log.roll()
+    if (this.assess()?.plan.isRollDue === true && log.state.kind === 'open') await log.roll()
   }
 
   /** Whether the topic is compacted and keeps its unfinished jobs. */
-  get awaitsJobs(): boolean {
-    return this.#config.unfinishedJobs === 'keep' && isCompacted(this.#config) && this.#parts.errors.final === null
+  get keepsUnfinishedJobs(): boolean {
+    return (
+      this.#config.unfinishedJobs === 'keep' && isCompacted(this.#config) && this.#parts.errors.terminalError === null
+    )
   }
 
   /** Extends compaction to the jobs that have been finished since the last call. */
-  async refreshFinishedJobs(finishedEnd: FinishedEnd): Promise<void> {
+  async refreshFinishedJobs(finishedEnd: FinishedEndQuery): Promise<void> {
     const { log } = this.#parts
     const plan = log.compactionPlan(this.#config, this.#reads.decidedEnd)
     if (isWorthwhile(plan, this.#config)) this.#finishedEnd = await removableEnd(log, plan.end, finishedEnd)
@@ -128,7 +130,7 @@ export class PartitionCompaction {
       config: this.#config,
       committedEnd: this.#compactableEnd(),
       isReplicated: (end) => this.#matchedEnd >= end,
-      remembered: mergesEmpty && !producers.isBeingRebuilt ? producers.batchOffsets() : null,
+      trackedBaseOffsets: mergesEmpty && !producers.isBeingRebuilt ? producers.batchOffsets() : null,
     })
   }
 
@@ -148,6 +150,7 @@ export class PartitionCompaction {
     return Math.min(...this.#parts.group.replicaStates().map(({ matchOffset }) => matchOffset))
   }
 
+  /** Reports a learner as lost if it may have missed tombstones, as described at the top of this file. */
   onAppended({ base, data }: Entry<Buffer>): void {
     const { group } = this.#parts
     if (base === this.#firstOffset) this.#firstTerm = group.leaderEpoch

@@ -39,9 +39,9 @@ export function publicError(error: unknown, name: PartitionName): StratalogError
  * DISK_FULL, so that opening is retried later.
  */
 export function openingError(error: unknown, name: PartitionName): StratalogError {
-  const opened = publicError(error, name)
-  if (opened.code !== 'STORAGE_ERROR' || !isShortage(error)) return opened
-  return new StratalogError('DISK_FULL', opened.message, { ...name, cause: error })
+  const clientError = publicError(error, name)
+  if (clientError.code !== 'STORAGE_ERROR' || !isShortage(error)) return clientError
+  return new StratalogError('DISK_FULL', clientError.message, { ...name, cause: error })
 }
 
 /** Whether the error or one of its causes is a resource shortage. */
@@ -60,19 +60,19 @@ export function outOfRange(name: PartitionName, offset: number, logStartOffset: 
 
 /** Converts a rejected proposal to OVERLOADED or NOT_LEADER_OR_FOLLOWER. Other rejections violate an invariant. */
 export function proposalError(
-  refusal: ProposeRefusal | { readonly kind: 'forwarded' },
+  rejection: ProposeRefusal | { readonly kind: 'forwarded' },
   { topic, partition, group }: PartitionName & { readonly group: RaftGroup },
 ): StratalogError {
-  switch (refusal.kind) {
+  switch (rejection.kind) {
     case 'overloaded': {
-      const text = `${refusal.uncommittedBytes} bytes of this partition are uncommitted; the limit is ${refusal.limitBytes}`
+      const text = `${rejection.uncommittedBytes} bytes of this partition are uncommitted; the limit is ${rejection.limitBytes}`
       return new StratalogError('OVERLOADED', text, { topic, partition })
     }
     case 'not-leader':
     case 'transferring':
     case 'removed': {
       // The next leader has not taken over yet.
-      const leaderId = refusal.kind === 'transferring' ? null : group.leaderId
+      const leaderId = rejection.kind === 'transferring' ? null : group.leaderId
       const leader = { leaderId, leaderEpoch: group.leaderEpoch, host: null, port: null }
       return new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition, leader })
     }
@@ -80,13 +80,13 @@ export function proposalError(
     case 'malformed':
     case 'conf-change-refused':
     case 'forwarded':
-      invariant(false, `a checked batch was refused as ${refusal.kind}`)
+      invariant(false, `a checked batch was refused as ${rejection.kind}`)
   }
 }
 
 /**
- * The error for clients while this replica does not serve: NOT_LEADER_OR_FOLLOWER if the partition has other replicas,
- * else the cause.
+ * Chooses the error for clients while this replica does not serve them: NOT_LEADER_OR_FOLLOWER if the partition has
+ * other replicas, else the cause.
  */
 export class ServingErrors {
   readonly #name: PartitionName
@@ -94,7 +94,7 @@ export class ServingErrors {
   readonly #log: PartitionLog
   readonly #group: RaftGroup
   /** The error that stopped this replica permanently; null while it works. Set by the partition. */
-  final: StratalogError | null = null
+  terminalError: StratalogError | null = null
 
   constructor(name: PartitionName, brokerId: BrokerId, log: PartitionLog, group: RaftGroup) {
     this.#name = name
@@ -108,23 +108,26 @@ export class ServingErrors {
    * partition, because it makes a dormant group elect a leader.
    */
   current(): StratalogError | null {
-    if (this.#group.isServing) return this.finalForClients()
+    if (this.#group.isServing) return this.terminalErrorForClients()
     this.#group.wakeOnDemand()
-    return this.finalForClients() ?? this.notServing()
+    return this.terminalErrorForClients() ?? this.notServing()
   }
 
   /**
-   * {@link final} as reported to clients. If there are other replicas, a failure redirects clients to the next leader.
+   * {@link terminalError} as reported to clients. If there are other replicas, a failure redirects clients to the next
+   * leader.
    */
-  finalForClients(): StratalogError | null {
-    const { final } = this
-    if (final === null || this.#group.isSoleVoter) return final
-    return final.code === 'PARTITION_DAMAGED' || final.code === 'STORAGE_ERROR' ? this.notLeader(final) : final
+  terminalErrorForClients(): StratalogError | null {
+    const { terminalError } = this
+    if (terminalError === null || this.#group.isSoleVoter) return terminalError
+    return terminalError.code === 'PARTITION_DAMAGED' || terminalError.code === 'STORAGE_ERROR'
+      ? this.notLeader(terminalError)
+      : terminalError
   }
 
   /** The replica's current problem, for operators, on leaders and followers alike; else null. */
   problem(): StratalogError | null {
-    if (this.final !== null) return this.final
+    if (this.terminalError !== null) return this.terminalError
     if (this.#group.isServing) return null
     const error = this.notServing()
     return error.code === 'NOT_LEADER_OR_FOLLOWER' ? null : error
@@ -146,7 +149,7 @@ export class ServingErrors {
 
   #leaderHint() {
     const { leaderId, leaderEpoch } = this.#group
-    const known = leaderId === this.#brokerId ? null : leaderId
-    return { ...this.#name, leader: { leaderId: known, leaderEpoch, host: null, port: null } }
+    const otherLeaderId = leaderId === this.#brokerId ? null : leaderId
+    return { ...this.#name, leader: { leaderId: otherLeaderId, leaderEpoch, host: null, port: null } }
   }
 }

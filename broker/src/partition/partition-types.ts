@@ -22,6 +22,7 @@ import type { BrokerTraffic, PartitionTraffic } from './traffic.ts'
 export interface PartitionContext extends RaftGroupContext {
   readonly brokerId: BrokerId
   readonly fileSystem: FileSystem
+  /** Limits the number of concurrent fdatasync calls. */
   readonly flusher: Semaphore
   readonly openFiles: OpenFileCache
   readonly tailCaches: TailCacheBudget
@@ -29,18 +30,18 @@ export interface PartitionContext extends RaftGroupContext {
   readonly lookups: Semaphore
   readonly groupStates: RaftGroupStateStore
   /**
-   * A replica has lost acknowledged records and must be rebuilt as the next generation. Called once per replica; must
-   * not throw.
+   * Called when a replica has lost acknowledged records and must be rebuilt as the next generation. Called once per
+   * replica; must not throw.
    */
   readonly onReplicaLost: (lost: LostReplica) => void
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */
-  readonly onLeadership: (partition: LedPartition) => void
+  readonly onLeadership: (partition: PartitionIdentity) => void
   /**
    * Like Partition.onAdvance, but one callback for all partitions, which saves the memory of thousands of listeners.
    */
   readonly onAdvance?: (replica: CommittedReplica) => void
   /** A replica adds itself to this set when it gets a transactional batch. */
-  readonly withTransactions?: { add(replica: LedPartition): unknown }
+  readonly transactionalReplicas?: { add(replica: PartitionIdentity): unknown }
   readonly limits: PartitionLimits
   /** Traffic of all non-internal topics. */
   readonly traffic: BrokerTraffic
@@ -59,7 +60,7 @@ export function forInternalTopic(context: PartitionContext): PartitionContext {
   return { ...context, dormant: null, diskSpace: AMPLE_DISK_SPACE, traffic: context.internalTraffic }
 }
 
-export interface CommittedReplica extends LedPartition {
+export interface CommittedReplica extends PartitionIdentity {
   /**
    * Exclusive end of the records that are committed, durable on this replica, and not part of an undecided transaction.
    */
@@ -67,7 +68,7 @@ export interface CommittedReplica extends LedPartition {
   committedBounds(): { readonly logStartOffset: number }
 }
 
-export interface LedPartition {
+export interface PartitionIdentity {
   readonly topic: string
   /** 16 bytes. */
   readonly topicId: Buffer
@@ -79,7 +80,7 @@ export interface LostReplica extends ReplicaId {
   readonly topic: string
   readonly topicId: string
   readonly partition: number
-  /** PARTITION_DAMAGED. */
+  /** The cause, with the code PARTITION_DAMAGED. */
   readonly error: StratalogError
 }
 
@@ -121,7 +122,7 @@ export type PartitionState =
 /** Isolation level: a reader gets either only the records of committed transactions, or all records. */
 export type Isolation = 'committed' | 'uncommitted'
 
-/** All but logStartOffset are exclusive ends. */
+/** The offsets that delimit a partition's log. All but `logStartOffset` are exclusive ends. */
 export interface PartitionBounds {
   readonly logStartOffset: number
   readonly highWatermark: number

@@ -49,7 +49,7 @@ import { enforceRetention, reportLogStateChange, scrubReplica, trimLog } from '.
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
 import { isTransactionalEntry, TransactionPath } from './transaction-path.ts'
-import type { FinishedEnd } from './unfinished-jobs.ts'
+import type { FinishedEndQuery } from './unfinished-jobs.ts'
 
 const SERVING: PartitionState = { kind: 'serving' }
 
@@ -154,7 +154,10 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#appendPath.produce(batch, options, done)
   }
 
-  /** Must be awaited before the end offset is reported; see acknowledged-writes.ts. */
+  /**
+   * Waits until the writes acknowledged with `acks=leader` are committed; null if there is nothing to wait for. Must be
+   * awaited before the end offset is reported; see acknowledged-writes.ts.
+   */
   awaitAcknowledged(): Promise<void> | null {
     return awaitAcknowledged(this.#parts, this.#listeners, this.#appendPath?.leaderAcknowledgedEnd ?? 0)
   }
@@ -201,7 +204,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#readPath.decidedEnd
   }
 
-  /** @param isolation default `committed`. */
+  /** The current offsets of the log, for a reader with this isolation level (default `committed`). */
   bounds(isolation?: Isolation): PartitionBounds {
     return this.#readPath.bounds(undefined, isolation)
   }
@@ -225,9 +228,9 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#listeners.add(listener)
   }
 
-  /** As {@link state}, without creating an error. */
+  /** Whether the replica serves clients. Unlike {@link state}, it creates no error. */
   get isServing(): boolean {
-    return this.#errors.final === null && this.#group.isServing
+    return this.#errors.terminalError === null && this.#group.isServing
   }
 
   /** Whether the replica serves clients, and if not, the error that they get. */
@@ -240,7 +243,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * Whether {@link readCommitted} is available, on leaders and followers alike, and if not, the error that it throws.
    */
   anyReplicaState(): PartitionState {
-    const error = this.#errors.finalForClients()
+    const error = this.#errors.terminalErrorForClients()
     return error === null ? SERVING : { kind: 'unavailable', error }
   }
 
@@ -261,7 +264,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** The state of every member, on the leader; empty on followers. Allocates. */
   replicaStates(): ReplicaState[] {
-    return this.#errors.final === null ? this.#group.replicaStates() : []
+    return this.#errors.terminalError === null ? this.#group.replicaStates() : []
   }
 
   /**
@@ -270,7 +273,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * The leader's broker repeats the call, after every change and about once a second, until it returns 'done'.
    */
   reconcile(target: readonly ReplicaId[], learners: readonly ReplicaId[] = []): ReconcileResult {
-    if (this.#errors.final !== null) return 'not-leader'
+    if (this.#errors.terminalError !== null) return 'not-leader'
     return this.#group.reconcile(target.map(nodeOfReplica), learners.map(nodeOfReplica))
   }
 
@@ -279,7 +282,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * the transfer.
    */
   transferLeadership(to: NodeId): TransferResult {
-    if (this.#errors.final !== null) return { kind: 'refused', reason: 'not-leader' }
+    if (this.#errors.terminalError !== null) return { kind: 'refused', reason: 'not-leader' }
     return this.#group.transferLeadership(to)
   }
 
@@ -333,9 +336,13 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#logSettings.update(config)
   }
 
-  async enforceRetention(leaderStart?: () => Promise<number>, finishedEnd: FinishedEnd = async () => 0): Promise<void> {
-    const limit = this.#config.unfinishedJobs === 'keep' ? finishedEnd : null
-    if (this.#errors.final === null && (await enforceRetention(this.#parts, leaderStart, limit))) this.#notify()
+  async enforceRetention(
+    leaderStart?: () => Promise<number>,
+    finishedEnd: FinishedEndQuery = async () => 0,
+  ): Promise<void> {
+    const unfinishedJobsLimit = this.#config.unfinishedJobs === 'keep' ? finishedEnd : null
+    if (this.#errors.terminalError === null && (await enforceRetention(this.#parts, leaderStart, unfinishedJobsLimit)))
+      this.#notify()
   }
 
   /**
@@ -343,7 +350,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * finds corruption.
    */
   async scrub(from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
-    return this.#errors.final === null ? scrubReplica(this.#parts, from, buffer) : SCRUB_ENDED
+    return this.#errors.terminalError === null ? scrubReplica(this.#parts, from, buffer) : SCRUB_ENDED
   }
 
   /**
@@ -353,7 +360,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    */
   async trimTo(offset: number): Promise<void> {
     invariant(offset <= this.committedEnd, () => `trimming to ${offset}, which is not committed`)
-    if (this.#errors.final === null && (await trimLog(this.#parts, offset))) this.#notify()
+    if (this.#errors.terminalError === null && (await trimLog(this.#parts, offset))) this.#notify()
   }
 
   /**
@@ -361,11 +368,11 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
    * whose batches can no longer be written also get `reason`.
    */
   async stop(reason: StratalogError): Promise<void> {
-    this.#errors.final ??= reason
+    this.#errors.terminalError ??= reason
     this.#notify()
     await this.#group.close()
     if (this.#appendPath === null) return
-    this.#appendPath.failAll(this.#errors.final)
+    this.#appendPath.failAll(this.#errors.terminalError)
     this.#context.ticks.remove(this.#appendPath)
   }
 
@@ -383,15 +390,15 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** Resolves once a single-replica group is serving, or has failed to. */
   async #start(): Promise<void> {
-    this.#producers.state.noteDurable(this.#log.flushedEndOffset)
-    if (this.transactions.mayBeOpen) this.#context.withTransactions?.add(this)
+    this.#producers.state.markDurable(this.#log.flushedEndOffset)
+    if (this.transactions.mayBeOpen) this.#context.transactionalReplicas?.add(this)
     this.#group.start()
     this.#deletion.onCommitted()
     this.onMembers()
     while (
       this.#group.isSoleVoter &&
       !this.isServing &&
-      this.#errors.final === null &&
+      this.#errors.terminalError === null &&
       this.#log.state.kind === 'open'
     ) {
       await this.#listeners.next()
@@ -399,14 +406,14 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   onCommitted(highWatermark: Offset): void {
-    this.#log.transactions.committed(highWatermark)
+    this.#log.transactions.markCommitted(highWatermark)
     this.#deletion.onCommitted()
     this.#appendPath?.onCommitted(highWatermark)
     this.#notify()
   }
 
   onAppended(entry: Entry<Buffer>): void {
-    if (isTransactionalEntry(entry)) this.#context.withTransactions?.add(this)
+    if (isTransactionalEntry(entry)) this.#context.transactionalReplicas?.add(this)
     this.#producers.onAppended(entry)
     this.compaction.onAppended(entry)
     this.#deletion.onAppended(entry)
@@ -448,7 +455,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   onMembers(): void {
-    if (this.members().voters.includes(this.#group.nodeId)) this.#failures.removeStale()
+    if (this.members().voters.includes(this.#group.nodeId)) this.#failures.removeStaleDirectories()
     this.#notify()
   }
 
@@ -465,8 +472,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   onFlushed(endOffset: number): void {
-    this.#producers.state.noteDurable(endOffset)
-    this.#group.flushed()
+    this.#producers.state.markDurable(endOffset)
+    this.#group.onLogFlushed()
     this.#deletion.onCommitted()
     // With `flush.policy=replicated`, the committed end of this replica can advance at a flush, after the commit.
     if (this.committedEnd > this.#lastNotifiedEnd) this.#notify()

@@ -12,7 +12,7 @@ const config = { flushPolicy: 'replicated' } as const
 /** Three replicas with a batch on disk and one in memory, which broker 3 lacks. */
 async function setWithLaggard(): Promise<{ set: ReplicaSet; release: () => void }> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('on disk'))
   await set.run(1000)
   set.isolate(3)
@@ -38,7 +38,7 @@ test('a replica that has lost acknowledged records does not help to elect a lead
   assert.equal(set.leaderId === 2 || set.leaderId === 3, false, `${set.leaderId} leads`)
   set.heal()
   release()
-  await set.elected()
+  await set.awaitLeader()
   await set.runUntilCaughtUp()
   assert.deepEqual(await labels(set), ['on disk', 'in memory'])
   set.assertIdentical()
@@ -52,11 +52,11 @@ test('when all hosts lose power, the partition resumes with the longest log that
   await set.runUntilCaughtUp()
   for (const id of [1, 2, 3]) set.crash(id, id === 2 ? { keep: 'all' } : { keep: 'none' })
   for (const id of [1, 2, 3]) await set.open(id)
-  await set.elected()
+  await set.awaitLeader()
   assert.deepEqual(await labels(set), ['on disk', 'in memory'])
   for (const id of [1, 2, 3]) set.crash(id, { keep: 'none' })
   for (const id of [1, 2, 3]) await set.open(id)
-  await set.elected()
+  await set.awaitLeader()
   assert.equal((await set.produce(clientBatch('afterwards'))).kind, 'ok')
   await set.runUntilCaughtUp()
   set.assertIdentical()
@@ -83,14 +83,14 @@ test('a killed process has lost nothing, and its vote counts immediately', async
   set.crash(1, null)
   set.heal()
   await set.open(2)
-  await set.elected([2, 3])
+  await set.awaitLeader([2, 3])
   assert.deepEqual(await labels(set), ['on disk', 'in memory'])
   await set.close()
 })
 
 test('a sole replica opens with the records that remain', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], config })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('on disk'))
   await set.run(1000)
   set.host(1).fileSystem.holdSyncs()
@@ -105,7 +105,7 @@ test('a sole replica opens with the records that remain', async () => {
 
 test('a change to the policy takes effect once the boot id is stored, and a clean stop clears it', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('a'))
   for (const id of [1, 2, 3]) set.at(id).updateConfig(quietConfig(config))
   await set.run(1000)

@@ -10,7 +10,7 @@
  * All big endian. Version 2 is written only if a producer uses transactions, because older releases cannot read it.
  */
 import { invariant } from '@stratalog/proto'
-import { lastOfEpoch, ProducerState, type WrittenBatch } from './producer-state.ts'
+import { ProducerState, retriableBatches, type WrittenBatch } from './producer-state.ts'
 
 const PLAIN_VERSION = 1
 const TRANSACTIONS_VERSION = 2
@@ -21,15 +21,18 @@ const OPEN_FROM_BYTES = 8
 const NOT_OPEN = -1
 const MARKER = -2
 
-/** @param endOffset batches at or beyond it are left out, as a crash may lose them. */
+/** Encodes the state. Batches at or beyond `endOffset` are left out, because a crash may lose them. */
 export function encodeProducerSnapshot(state: ProducerState, endOffset: number): Buffer {
   const producers = [...state.entries()]
-    .map((entry) => ({ entry, batches: lastOfEpoch(entry.batches.filter((batch) => batch.lastOffset < endOffset)) }))
+    .map((entry) => ({
+      entry,
+      batches: retriableBatches(entry.batches.filter((batch) => batch.lastOffset < endOffset)),
+    }))
     .filter(({ batches }) => batches.length > 0)
-  const all = producers.flatMap(({ batches }) => batches)
-  const hasTransactions = all.some(({ openFrom, isMarker }) => isMarker || openFrom !== null)
+  const allBatches = producers.flatMap(({ batches }) => batches)
+  const hasTransactions = allBatches.some(({ openFrom, isMarker }) => isMarker || openFrom !== null)
   const batchBytes = BATCH_BYTES + (hasTransactions ? OPEN_FROM_BYTES : 0)
-  const bytes = Buffer.allocUnsafe(HEADER_BYTES + producers.length * PRODUCER_BYTES + all.length * batchBytes)
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + producers.length * PRODUCER_BYTES + allBatches.length * batchBytes)
   bytes.writeInt8(hasTransactions ? TRANSACTIONS_VERSION : PLAIN_VERSION, 0)
   writeInt64(bytes, 1, Math.min(endOffset, state.endOffset))
   let position = bytes.writeInt32BE(producers.length, 9)

@@ -42,14 +42,14 @@ export class ProducerStateUpdater implements DerivedState {
   /** Called for every batch after the snapshot. */
   onRecoveredBatch(header: BatchHeader): void {
     this.#update(header)
-    this.state.noteDurable(header.lastOffset + 1)
+    this.state.markDurable(header.lastOffset + 1)
   }
 
   takeSnapshot(endOffset: number): Buffer {
     return encodeProducerSnapshot(this.state, endOffset)
   }
 
-  /** Ignores batches that this broker proposed: the append path has added them. */
+  /** Adds an appended batch to the state, unless this broker proposed it and the append path has already added it. */
   onAppended({ end, data }: Entry<Buffer>): void {
     if (data === null) return
     if (this.#truncations.length > 0) this.#bufferedHeaders.push(readBatchHeader(data, 0))
@@ -69,7 +69,7 @@ export class ProducerStateUpdater implements DerivedState {
     this.#bufferedHeaders = []
   }
 
-  /** The oldest pending truncation is done, and the state rebuilt from the log. */
+  /** Called when the oldest pending truncation is done and the state has been rebuilt from the log. */
   onTruncationDone(): void {
     const done = this.#truncations.shift()
     if (done !== undefined && done.resetTo !== null) this.state.resetTo(done.resetTo)

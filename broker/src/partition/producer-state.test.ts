@@ -2,7 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts'
-import { BATCH_COUNT_MAX, lastOfEpoch, type ProducerBatch, ProducerState, type WrittenBatch } from './producer-state.ts'
+import {
+  BATCH_COUNT_MAX,
+  type ProducerBatch,
+  ProducerState,
+  retriableBatches,
+  type WrittenBatch,
+} from './producer-state.ts'
 
 const batchOf = (baseSequence: number, recordCount = 1, producerEpoch = 0, producerId = 1): ProducerBatch => ({
   producerId,
@@ -145,7 +151,7 @@ test('property: a snapshot restores the state, and one of a shorter log has no b
 
 /** The batches that a producer may repeat. */
 function remembered(state: ProducerState): [number, readonly WrittenBatch[]][] {
-  const entries = [...state.entries()].map((entry) => [entry.producerId, lastOfEpoch(entry.batches)] as const)
+  const entries = [...state.entries()].map((entry) => [entry.producerId, retriableBatches(entry.batches)] as const)
   return entries.map(([id, batches]): [number, readonly WrittenBatch[]] => [id, batches]).sort(([a], [b]) => a - b)
 }
 
@@ -160,7 +166,7 @@ test('property: after a truncation at or above the durable end it equals the sta
       play(history.slice(0, keptCount), shorter)
       const before = new ProducerState(10)
       play(history.slice(0, durableCount), before)
-      state.noteDurable(before.endOffset)
+      state.markDurable(before.endOffset)
       play(history, state)
       state.truncateTo(shorter.endOffset)
       assert.deepEqual(remembered(state), remembered(shorter))

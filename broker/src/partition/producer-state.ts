@@ -43,11 +43,11 @@ export interface WrittenBatch {
   readonly logAppendTimeMs: number
   /** First offset of the transaction that is open after this batch; null if there is none. */
   readonly openFrom: number | null
-  /** A marker has no records, and its sequence range is empty. */
+  /** Whether this is a transaction marker, which has no records and an empty sequence range. */
   readonly isMarker: boolean
 }
 
-/** `batches`: oldest first, at least one. */
+/** The state of one producer. `batches` holds at least one batch, oldest first. */
 export interface ProducerEntry {
   readonly producerId: number
   producerEpoch: number
@@ -104,7 +104,7 @@ export class ProducerState {
     this.#durableEnd = endOffset
   }
 
-  /** Exclusive. */
+  /** The offset after the last batch that the state reflects. */
   get endOffset(): number {
     return this.#endOffset
   }
@@ -138,7 +138,7 @@ export class ProducerState {
       return outOfOrder(batch, 'a transaction of an unknown producer begins with sequence 0')
     }
     if (batch.producerEpoch < entry.producerEpoch) {
-      return refused(
+      return rejection(
         'INVALID_PRODUCER_EPOCH',
         `producer ${batch.producerId} is at epoch ${entry.producerEpoch}, but the batch has epoch ${batch.producerEpoch}`,
       )
@@ -148,7 +148,7 @@ export class ProducerState {
       if (batch.producerEpoch > entry.producerEpoch) return UNDECIDED
       if (batch.isTransactional !== true) {
         const text = `producer ${batch.producerId} has an open transaction, and the batch is not part of it`
-        return refused('INVALID_TXN_STATE', text)
+        return rejection('INVALID_TXN_STATE', text)
       }
     }
     if (batch.producerEpoch > entry.producerEpoch) {
@@ -156,7 +156,7 @@ export class ProducerState {
       return outOfOrder(batch, 'a new epoch begins with sequence 0')
     }
     if (batch.baseSequence === addSequence(last.lastSequence, 1)) return NEW_BATCH
-    return checkWritten(entry, batch, last)
+    return checkDuplicateOrGap(entry, batch, last)
   }
 
   /** Records that the log now ends with `batch`, which was validated or read from the log. */
@@ -215,7 +215,7 @@ export class ProducerState {
   }
 
   /** Records that the log is durable up to `endOffset` (exclusive) and will not be truncated below it. */
-  noteDurable(endOffset: number): void {
+  markDurable(endOffset: number): void {
     this.#durableEnd = Math.max(this.#durableEnd, endOffset)
   }
 
@@ -272,8 +272,8 @@ export class ProducerState {
 
   /** For tests and simulation: O(n). */
   checkInvariants(): void {
-    const closedCount = [...this.#producers.values()].filter((entry) => openFromOf(entry) === null).length
-    invariant(this.#producers.size <= this.producerCountMax || closedCount === 0, 'too many producers')
+    const evictableCount = [...this.#producers.values()].filter((entry) => openFromOf(entry) === null).length
+    invariant(this.#producers.size <= this.producerCountMax || evictableCount === 0, 'too many producers')
     invariant(NO_PRODUCERS.size === 0, 'a producer is shared by all partitions')
     for (const { batches } of this.#producers.values()) {
       invariant(batches.length >= 1, 'a producer without batches')
@@ -292,8 +292,8 @@ export class ProducerState {
   /** Whether the oldest batch can be dropped, because no possible truncation needs it. */
   #canDropOldest(batches: readonly WrittenBatch[]): boolean {
     const [oldest, next] = batches
-    const sixth = batches[BATCH_COUNT_MAX]
-    if (sixth !== undefined && sixth.lastOffset < this.#durableEnd) return true
+    const firstBeyondLimit = batches[BATCH_COUNT_MAX]
+    if (firstBeyondLimit !== undefined && firstBeyondLimit.lastOffset < this.#durableEnd) return true
     return next !== undefined && next.producerEpoch !== oldest!.producerEpoch && next.lastOffset < this.#durableEnd
   }
 
@@ -339,9 +339,9 @@ function openFromOf({ batches }: ProducerEntry): number | null {
 }
 
 /** Checks a batch that does not directly follow the last one of its epoch: it is a duplicate or follows a gap. */
-function checkWritten(entry: ProducerEntry, batch: ProducerBatch, last: WrittenBatch): SequenceCheck {
+function checkDuplicateOrGap(entry: ProducerEntry, batch: ProducerBatch, last: WrittenBatch): SequenceCheck {
   const lastSequence = addSequence(batch.baseSequence, batch.recordCount - 1)
-  const retained = lastOfEpoch(entry.batches)
+  const retained = retriableBatches(entry.batches)
   for (const written of retained) {
     if (written.firstSequence === batch.baseSequence && written.lastSequence === lastSequence) {
       return { kind: 'duplicate', batch: written }
@@ -349,7 +349,7 @@ function checkWritten(entry: ProducerEntry, batch: ProducerBatch, last: WrittenB
   }
   const oldest = retained[0]!
   if (retained.length === BATCH_COUNT_MAX && isBefore(lastSequence, oldest.firstSequence)) {
-    return refused(
+    return rejection(
       'DUPLICATE_SEQUENCE_NUMBER',
       `producer ${batch.producerId} wrote sequences ${batch.baseSequence}..${lastSequence} before, too long ago to report their offsets`,
     )
@@ -358,7 +358,7 @@ function checkWritten(entry: ProducerEntry, batch: ProducerBatch, last: WrittenB
 }
 
 /** The batches that a producer may retry: the last {@link BATCH_COUNT_MAX} or fewer of its newest epoch. */
-export function lastOfEpoch(batches: readonly WrittenBatch[]): readonly WrittenBatch[] {
+export function retriableBatches(batches: readonly WrittenBatch[]): readonly WrittenBatch[] {
   const epoch = batches.at(-1)?.producerEpoch
   return batches.slice(-BATCH_COUNT_MAX).filter(({ producerEpoch }) => producerEpoch === epoch)
 }
@@ -372,9 +372,9 @@ function isBefore(a: number, b: number): boolean {
 function outOfOrder(batch: ProducerBatch, reason: string): SequenceCheck {
   const { producerId, producerEpoch, baseSequence } = batch
   const text = `producer ${producerId} epoch ${producerEpoch} sent sequence ${baseSequence}; ${reason}`
-  return refused('OUT_OF_ORDER_SEQUENCE_NUMBER', text)
+  return rejection('OUT_OF_ORDER_SEQUENCE_NUMBER', text)
 }
 
-function refused(code: (SequenceCheck & { kind: 'refused' })['code'], message: string): SequenceCheck {
+function rejection(code: (SequenceCheck & { kind: 'refused' })['code'], message: string): SequenceCheck {
   return { kind: 'refused', code, message }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts'
-import { lastOfEpoch, ProducerState } from './producer-state.ts'
+import { ProducerState, retriableBatches } from './producer-state.ts'
 
 interface Step {
   readonly producerId: number
@@ -38,7 +38,7 @@ function play(history: readonly Step[], state: ProducerState): void {
 
 function remembered(state: ProducerState): unknown {
   const entries = [...state.entries()].map(({ producerId, producerEpoch, batches }) => {
-    return { producerId, producerEpoch, batches: lastOfEpoch(batches) }
+    return { producerId, producerEpoch, batches: retriableBatches(batches) }
   })
   return entries.sort((left, right) => left.producerId - right.producerId)
 }

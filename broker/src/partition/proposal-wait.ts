@@ -12,8 +12,9 @@ export interface ProposalWait {
 }
 
 /**
+ * Resolves once `isDone` returns true, which is checked after every change of the replica.
  * @param changes the replica's change notifications.
- * Errors: those of ServingErrors; LEADER_NOT_AVAILABLE and `timeoutError`, after which the proposal may still be
+ * Errors: any from ServingErrors; LEADER_NOT_AVAILABLE and `timeoutError`, after which the proposal may still be
  * committed.
  */
 export function awaitProposal(

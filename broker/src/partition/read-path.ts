@@ -22,7 +22,7 @@ export interface PartitionReadOptions extends ReadOptions {
   readonly isolation?: Isolation
 }
 
-/** Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, and those of {@link ServingErrors}. */
+/** All reads may fail with OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, or any error from {@link ServingErrors}. */
 export class ReadPath {
   readonly #parts: ReplicaParts
 
@@ -67,13 +67,13 @@ export class ReadPath {
 
   /** As {@link read}, for a caller that has checked that this follower may serve clients. */
   async readOnFollower(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
-    if (this.#parts.errors.final !== null) throw this.#parts.errors.finalForClients()
+    if (this.#parts.errors.terminalError !== null) throw this.#parts.errors.terminalErrorForClients()
     return this.#read(offset, toOffset(this.bounds().highWatermark), maxBytes, options)
   }
 
   /** As {@link read}, on leader and followers alike: up to {@link committedEnd}. */
   async readCommitted(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
-    if (this.#parts.errors.final !== null) throw this.#parts.errors.final
+    if (this.#parts.errors.terminalError !== null) throw this.#parts.errors.terminalError
     return this.#read(offset, toOffset(this.bounds(this.committedEnd).highWatermark), maxBytes, options)
   }
 
@@ -89,13 +89,13 @@ export class ReadPath {
       const text = `leader epoch ${lastEpoch} is newer than this broker's ${leaderEpoch}`
       return new StratalogError('UNKNOWN_LEADER_EPOCH', text, { topic, partition })
     }
-    const known = log.epochs.endOffsetFor(lastEpoch, log.logEndOffset)
-    if (known === null || offset <= known.endOffset) return null
-    const text = `offset ${offset} was read in leader epoch ${lastEpoch}, which ends at ${known.endOffset} here: the log was truncated`
+    const epochEnd = log.epochs.endOffsetFor(lastEpoch, log.logEndOffset)
+    if (epochEnd === null || offset <= epochEnd.endOffset) return null
+    const text = `offset ${offset} was read in leader epoch ${lastEpoch}, which ends at ${epochEnd.endOffset} here: the log was truncated`
     const metadata = {
       offset: String(offset),
-      divergingEpoch: String(known.epoch),
-      endOffset: String(known.endOffset),
+      divergingEpoch: String(epochEnd.epoch),
+      endOffset: String(epochEnd.endOffset),
     }
     return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, metadata })
   }
@@ -167,7 +167,7 @@ export class ReadPath {
   }
 
   #clientError(error: unknown): StratalogError {
-    return this.#parts.errors.finalForClients() ?? publicError(error, this.#parts)
+    return this.#parts.errors.terminalErrorForClients() ?? publicError(error, this.#parts)
   }
 }
 
@@ -194,7 +194,7 @@ export class PartitionRead {
 /**
  * Reads data batches below `endOffset`, starting with the one that contains `from`: at most `maxBytes`, but at least
  * one batch if there is any.
- * Errors: those of PartitionLog.read.
+ * Fails as `PartitionLog.read` does.
  */
 export async function readData(
   log: PartitionLog,
@@ -203,8 +203,8 @@ export async function readData(
   maxBytes: number,
   options: PartitionReadOptions = {},
 ): Promise<PartitionRead> {
-  const isAll = options.isolation === 'uncommitted'
-  const end = isAll ? endOffset : log.transactions.lastStableOffset(endOffset)
+  const isReadUncommitted = options.isolation === 'uncommitted'
+  const end = isReadUncommitted ? endOffset : log.transactions.lastStableOffset(endOffset)
   let next = from
   for (;;) {
     if (next >= end) return new PartitionRead([], next)
@@ -212,16 +212,16 @@ export async function readData(
     const { chunks, nextOffset } = await log.read(next, end, maxBytes, options)
     if (chunks.length === 0) return new PartitionRead([], nextOffset)
     let hasTransactions = false
-    let visible = piecesOf(chunks, (chunk, at) => {
+    let visible = visibleSlicesOf(chunks, (chunk, at) => {
       if (isControl(chunk, at)) return false
       hasTransactions ||= isTransactional(chunk, at)
       return true
     })
-    if (hasTransactions && !isAll) {
-      const aborted = new AbortedBatches(await log.transactions.aborted(next, nextOffset))
+    if (hasTransactions && !isReadUncommitted) {
+      const aborted = new AbortedBatches(await log.transactions.abortedTransactions(next, nextOffset))
       // Retention or compaction may have removed the abort information during the read, so read again.
       if (next < log.logStartOffset || log.replacementCount !== replacementCount) continue
-      visible = piecesOf(visible, (chunk, at) => !aborted.has(chunk, at))
+      visible = visibleSlicesOf(visible, (chunk, at) => !aborted.has(chunk, at))
     }
     if (visible.length > 0) return withoutDeleted(new PartitionRead(visible, nextOffset), log.readableFrom)
     next = nextOffset
@@ -232,10 +232,10 @@ export async function readData(
 export function withoutDeleted(read: PartitionRead, readableFrom: Offset): PartitionRead {
   const first = read.chunks[0]!
   if (baseOffsetOf(first, 0) >= readableFrom) return read
-  const rest = remainderOf(first, readableFrom)
-  if (rest === null) return read
+  const trimmedBatch = remainderOf(first, readableFrom)
+  if (trimmedBatch === null) return read
   const others = [first.subarray(sizeOf(first, 0)), ...read.chunks.slice(1)].filter(({ length }) => length > 0)
-  return new PartitionRead([rest, ...others], read.nextOffset)
+  return new PartitionRead([trimmedBatch, ...others], read.nextOffset)
 }
 
 /**
@@ -252,7 +252,10 @@ function remainderOf(chunk: Buffer, readableFrom: Offset): Buffer | null {
 }
 
 /** The batches that `isVisible` accepts, in as few contiguous slices as possible. */
-export function piecesOf(chunks: readonly Buffer[], isVisible: (chunk: Buffer, at: number) => boolean): Buffer[] {
+export function visibleSlicesOf(
+  chunks: readonly Buffer[],
+  isVisible: (chunk: Buffer, at: number) => boolean,
+): Buffer[] {
   const pieces: Buffer[] = []
   for (const chunk of chunks) {
     let start = 0

@@ -19,6 +19,7 @@ const GROWTH_BYTES_MAX = 256 * 1024 * 1024
  */
 const CONCURRENCY_LIMITS = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
 
+/** The total bytes by which recompression has enlarged the batches in flight. */
 let growthBytes = 0
 
 /** A batch in the topic's codec, which replaces the producer's batch. */
@@ -51,8 +52,8 @@ export interface Recompression {
 }
 
 /**
- * Resolves with the original header if an optional recompression is not possible.
- * Errors, as the result: those of `readRecords`; MESSAGE_TOO_LARGE, OVERLOADED, UNSUPPORTED_COMPRESSION_TYPE.
+ * Converts a batch to the topic's codec. Resolves with the original header if an optional conversion is not possible.
+ * Errors are returned, not thrown: any from `readRecords`, MESSAGE_TOO_LARGE, OVERLOADED, UNSUPPORTED_COMPRESSION_TYPE.
  */
 export function recompress(task: Recompression): Promise<RecompressedBatch | BatchHeader | StratalogError> {
   return CONCURRENCY_LIMITS[task.header.codec === 'none' ? 'uncompressed' : 'compressed'].run(async () => {

@@ -14,7 +14,7 @@ const RECORDS_PER_BATCH = 5
 
 async function startSet(batchCount: number, options: Partial<Parameters<typeof ReplicaSet.start>[0]> = {}) {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], ...options })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < batchCount; i++) await produce(set, `b${i}`)
   return set
 }
@@ -134,7 +134,7 @@ test('segments with only deleted records are removed on every replica, and the l
     await set.stop(brokerId)
     await set.open(brokerId)
     assert.equal(set.at(brokerId).bounds().logStartOffset, 77)
-    await set.elected()
+    await set.awaitLeader()
   }
   for (const brokerId of [1, 2, 3]) {
     await set.runUntilCaughtUp()
@@ -155,7 +155,7 @@ test('a deletion that is never committed has no effect', async () => {
   const outcome = settledOf(set.at(old).deleteRecords(10, false))
   await set.run(300)
   assert.equal(set.at(old).bounds().logStartOffset, 0)
-  const next = await set.elected([1, 2, 3].filter((brokerId) => brokerId !== old))
+  const next = await set.awaitLeader([1, 2, 3].filter((brokerId) => brokerId !== old))
   assert.equal(next.bounds().logStartOffset, 0)
   set.heal()
   await set.until(() => outcome.error !== null, 'a refusal')
@@ -192,7 +192,7 @@ test('no later leader serves deleted records, not even one that did not know of 
   }
   set.crash(leader, { keep: 'none' })
   set.onDeliver = null
-  await set.elected(others)
+  await set.awaitLeader(others)
   assert.ok(served.length > 0)
   assert.deepEqual(
     served.filter((start) => start !== 12),
@@ -213,7 +213,7 @@ test('a request that is about to be truncated does not take effect when a batch 
   const release = set.host(old).fileSystem.holdSyncs()
   const outcome = settledOf(set.at(old).deleteRecords(10, false))
   await set.settle()
-  await set.elected([1, 2, 3].filter((brokerId) => brokerId !== old))
+  await set.awaitLeader([1, 2, 3].filter((brokerId) => brokerId !== old))
   for (let i = 0; i < 3; i++) await produce(set, `instead ${i}`)
   set.heal()
   await set.run(2_000)
@@ -237,13 +237,13 @@ test('an acknowledged deletion survives a power loss at any step', async () => {
     assert.ok(isAnswered || !finished)
     set.crash(1, step % 2 === 0 ? { keep: 'none' } : { keep: 'random', seed: step })
     await set.open(1)
-    const { logStartOffset } = (await set.elected()).bounds()
+    const { logStartOffset } = (await set.awaitLeader()).bounds()
     assert.ok(isAnswered ? logStartOffset === 17 : [0, 17].includes(logStartOffset), `step ${step}: ${logStartOffset}`)
     assert.deepEqual(await rangeOf(set.at(1)), [logStartOffset, 29])
     await deleteAt(set, 17)
     await set.stop(1)
     await set.open(1)
-    assert.equal((await set.elected()).bounds().logStartOffset, 17)
+    assert.equal((await set.awaitLeader()).bounds().logStartOffset, 17)
     await set.close()
   }
 })
@@ -261,14 +261,14 @@ test('a new replica copies the log from the start of the batch, and serves it fr
   assert.deepEqual(await rangeOf(set.at(3)), [72, 99])
   const leader = set.at(set.leaderId!)
   leader.transferLeadership(3)
-  await set.elected([3])
+  await set.awaitLeader([3])
   assert.deepEqual(await rangeOf(set.at(3)), [72, 99])
   await set.close()
 })
 
 test('searches by time do not find deleted records', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
-  await set.elected()
+  await set.awaitLeader()
   // Timestamps 1000 to 1004, then 500 to 504, then 700 to 704.
   for (const timestamp of [1_000, 500, 700]) {
     await set.produce(clientBatch('b', { recordCount: RECORDS_PER_BATCH, timestamp }))
@@ -307,7 +307,7 @@ test('through crashes and leader changes acknowledged deletions last, and no oth
     let deleted = 0
     let asked = 0
     for (let round = 0; round < 25; round++) {
-      await set.elected()
+      await set.awaitLeader()
       const act = draw(6)
       if (act < 3) {
         const label = `s${seed}r${round}`
@@ -322,10 +322,10 @@ test('through crashes and leader changes acknowledged deletions last, and no oth
         const brokerId = 1 + draw(3)
         if (act === 4) set.crash(brokerId, draw(2) === 0 ? { keep: 'none' } : { keep: 'random', seed: round })
         else await set.stop(brokerId)
-        await set.elected()
+        await set.awaitLeader()
         await set.open(brokerId)
       }
-      const leader = await set.elected()
+      const leader = await set.awaitLeader()
       assert.equal(leader.bounds().logStartOffset, deleted, `seed ${seed}, round ${round}: ${set.describe()}`)
     }
     await set.runUntilCaughtUp()

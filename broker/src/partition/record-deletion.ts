@@ -71,29 +71,29 @@ export class RecordDeletion {
    * @param beforeOffset first offset to keep, at most the visible end; null for the visible end. An offset that is
    * already deleted is not an error.
    * @param validateOnly whether to validate the request without deleting anything.
-   * Errors: OFFSET_OUT_OF_RANGE beyond the visible end; those of ServingErrors; OVERLOADED; DISK_FULL;
+   * Errors: OFFSET_OUT_OF_RANGE beyond the visible end; any from ServingErrors; OVERLOADED; DISK_FULL;
    * REQUEST_TIMED_OUT. After a timeout or a leader change the deletion may still happen; retrying is safe.
    */
   async delete(beforeOffset: number | null, validateOnly: boolean): Promise<DeletionOutcome> {
     const { log } = this.#parts
     this.#assertServing()
     const { logStartOffset, visibleEnd } = this.#reads.bounds(undefined, 'uncommitted')
-    const before = beforeOffset ?? visibleEnd
-    if (before > visibleEnd) throw outOfRange(this.#parts, before, logStartOffset, visibleEnd)
+    const firstKeptOffset = beforeOffset ?? visibleEnd
+    if (firstKeptOffset > visibleEnd) throw outOfRange(this.#parts, firstKeptOffset, logStartOffset, visibleEnd)
     const outcome = {
-      logStartOffset: Math.max(before, logStartOffset),
+      logStartOffset: Math.max(firstKeptOffset, logStartOffset),
       previousLogStartOffset: logStartOffset,
       visibleEnd,
     }
-    if (validateOnly || before <= logStartOffset) return outcome
-    const batchOffset = await this.#batchOffsetAt(before)
+    if (validateOnly || firstKeptOffset <= logStartOffset) return outcome
+    const batchOffset = await this.#batchOffsetAt(firstKeptOffset)
     this.#assertServing()
     if (log.state.kind === 'disk-full') throw publicError(log.state.error, this.#parts)
-    const leaderEpoch = this.#propose(before, batchOffset)
+    const leaderEpoch = this.#propose(firstKeptOffset, batchOffset)
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
       // A deletion up to a higher offset also satisfies this one.
-      isDone: () => log.readableFrom >= before,
+      isDone: () => log.readableFrom >= firstKeptOffset,
       timeoutMs: TIMEOUT_MS,
       timeoutError: () => this.#timeoutError(),
     })
@@ -156,7 +156,7 @@ export class RecordDeletion {
     const proposed = group.propose(batch, 1)
     if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     producers.advanceTo(proposed.end)
-    group.proposed()
+    group.drainIfLarge()
     return proposed.term
   }
 

@@ -37,7 +37,7 @@ async function opened() {
   }
   const repairFor = async (ms: number): Promise<void> => {
     for (let passedMs = 0; passedMs < ms; passedMs += 500) {
-      await registry.repair()
+      await registry.reopenFailed()
       await clock.advance(500, turn)
     }
   }

@@ -56,11 +56,11 @@ export async function claimDirectory(
 ): Promise<void> {
   const { topic, partition, topicId, directory } = location
   if (isNew && !(await fileSystem.exists(directory))) return await createDirectory(fileSystem, directory, topicId)
-  const found = await directoryTopicId(fileSystem, directory)
-  if (found === topicId) return
+  const foundTopicId = await directoryTopicId(fileSystem, directory)
+  if (foundTopicId === topicId) return
   const where = { topic, partition, metadata: { directory } }
-  if (found !== null) {
-    throw new StratalogError('STORAGE_ERROR', `${directory} belongs to another topic, with id ${found}`, {
+  if (foundTopicId !== null) {
+    throw new StratalogError('STORAGE_ERROR', `${directory} belongs to another topic, with id ${foundTopicId}`, {
       ...where,
       hint: 'Move the directory away; the next start creates an empty partition.',
     })
@@ -121,8 +121,9 @@ export function isUnwritten(row: GroupStateRow | null): boolean {
 /**
  * Ensures that the directory holds the generation to open. An older one is renamed, and its stored Raft state deleted.
  *
- * Safe to repeat after a crash. Errors: those of {@link claimDirectory}; STORAGE_ERROR if a newer generation has run here.
- * @returns whether there is a directory: a replica that was never written needs none.
+ * Safe to repeat after a crash. Fails as {@link claimDirectory} does, or with STORAGE_ERROR if a newer generation has
+ * run here.
+ * @returns whether the replica has a directory. A replica that was never written needs none.
  */
 export async function claimReplica(spec: PartitionSpec, context: PartitionContext): Promise<boolean> {
   const { topic, topicId, partition, generation, directory } = spec
@@ -173,23 +174,23 @@ export function withoutStaleSuffix(name: string): string {
 
 /**
  * Renames the directory of an older generation.
- * @param stored that generation; null if unknown.
+ * @param oldGeneration that generation; null if unknown.
  */
 async function renameAsStale(
   fileSystem: FileSystem,
   directory: string,
   topicId: string,
-  stored: number | null,
+  oldGeneration: number | null,
   generation: number,
 ): Promise<void> {
   if (!(await fileSystem.exists(directory))) return
-  const found = await directoryTopicId(fileSystem, directory)
-  if (found !== null && found !== topicId) return
-  const stalePath = `${directory}.stale-g${stored ?? generation - 1}`
+  const foundTopicId = await directoryTopicId(fileSystem, directory)
+  if (foundTopicId !== null && foundTopicId !== topicId) return
+  const stalePath = `${directory}.stale-g${oldGeneration ?? generation - 1}`
   if (await fileSystem.exists(stalePath)) {
     // An interrupted start already renamed the old directory, so this one belongs to the new replica and is still
     // empty.
-    if (stored === null) return
+    if (oldGeneration === null) return
     await fileSystem.removeDirectory(stalePath)
   }
   await fileSystem.rename(directory, stalePath)

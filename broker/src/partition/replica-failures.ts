@@ -39,17 +39,17 @@ export class ReplicaFailures {
   /** The state needed to reopen the replica after a failure of the disk or the store; null in all other cases. */
   failedReplica(): FailedReplica | null {
     const { errors, log } = this.#parts
-    if (errors.final?.code !== 'STORAGE_ERROR') return null
+    if (errors.terminalError?.code !== 'STORAGE_ERROR') return null
     return { generation: this.#spec.generation, flushedEnd: log.flushedEndOffset }
   }
 
   /** Stops the replica permanently. Only the first error takes effect. */
   stopServing(error: StratalogError): void {
     const { errors, group } = this.#parts
-    if (errors.final !== null) return
-    errors.final = error
+    if (errors.terminalError !== null) return
+    errors.terminalError = error
     group.halt()
-    this.#listener.onStoppedServing(errors.finalForClients() ?? error)
+    this.#listener.onStoppedServing(errors.terminalErrorForClients() ?? error)
   }
 
   /**
@@ -70,7 +70,7 @@ export class ReplicaFailures {
   onCorruption(thrown: unknown): void {
     const { topic, partition, group, errors, context } = this.#parts
     const error = publicError(thrown, this.#parts)
-    if (errors.final !== null) return
+    if (errors.terminalError !== null) return
     context.logger.error({ topic, partition, err: error, hint: error.hint }, 'the partition is damaged')
     this.stopServing(error)
     this.#report(group.nodeId, error)
@@ -90,7 +90,7 @@ export class ReplicaFailures {
    * Deletes the directories of this replica's older generations. Called once the replica is a voter, when they are no
    * longer needed.
    */
-  removeStale(): void {
+  removeStaleDirectories(): void {
     if (!this.#mayHaveStaleDirectories) return
     this.#mayHaveStaleDirectories = false
     const { topic, partition, directory } = this.#spec

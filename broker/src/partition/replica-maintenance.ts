@@ -6,7 +6,7 @@ import { SCRUB_ENDED, type ScrubCursor, type ScrubStep } from '../log/log-scrub.
 import type { EventLog } from '../runtime/event-log.ts'
 import { type PartitionName, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
-import { type FinishedEnd, removableEnd } from './unfinished-jobs.ts'
+import { type FinishedEndQuery, removableEnd } from './unfinished-jobs.ts'
 
 /**
  * Deletes old segments. Never rejects: errors are logged.
@@ -18,7 +18,7 @@ import { type FinishedEnd, removableEnd } from './unfinished-jobs.ts'
 export async function enforceRetention(
   { topic, partition, log, group, producers, context }: ReplicaParts,
   leaderStart: () => Promise<number> = async () => 0,
-  finishedEnd: FinishedEnd | null = null,
+  finishedEnd: FinishedEndQuery | null = null,
 ): Promise<boolean> {
   const { ticks, limits, logger } = context
   const { highWatermark } = group

@@ -21,10 +21,10 @@ test('a new group elects its preferred leader immediately, and all logs are the 
 
 test('after a leader failure no acknowledged batch is lost, and the old leader catches up', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 5; i++) await set.produce(clientBatch(`b${i}`))
   set.crash(1, { keep: 'none' })
-  const leader = await set.elected([2, 3])
+  const leader = await set.awaitLeader([2, 3])
   assert.ok(leader.bounds().highWatermark >= 5)
   for (let i = 5; i < 10; i++) assert.equal((await set.produce(clientBatch(`b${i}`))).kind, 'ok')
   await set.open(1)
@@ -35,12 +35,12 @@ test('after a leader failure no acknowledged batch is lost, and the old leader c
 
 test('a killed leader is replaced by one election, without waiting for the election timeout', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  const { leaderEpoch } = (await set.elected()).bounds()
+  const { leaderEpoch } = (await set.awaitLeader()).bounds()
   await set.produce(clientBatch('before'))
   await set.runUntilCaughtUp()
   const killedMs = set.clock.nowMs()
   set.crash(1, null)
-  const leader = await set.elected([2, 3])
+  const leader = await set.awaitLeader([2, 3])
   assert.equal((await set.produce(clientBatch('after'))).kind, 'ok')
   assert.equal(leader.bounds().leaderEpoch, leaderEpoch + 1)
   const failoverMs = set.clock.nowMs() - killedMs
@@ -50,7 +50,7 @@ test('a killed leader is replaced by one election, without waiting for the elect
 
 test('a commit takes one round trip', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  const leader = await set.elected()
+  const leader = await set.awaitLeader()
   await set.runUntilCaughtUp()
   set.send(clientBatch('a'), () => {})
   await set.settle()
@@ -63,7 +63,7 @@ test('a commit takes one round trip', async () => {
 
 test('a follower continues after a clean restart and after a kill', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 5; i++) await set.produce(clientBatch(`b${i}`))
   await set.stop(3)
   await set.produce(clientBatch('while 3 is away'))
@@ -79,7 +79,7 @@ test('a follower continues after a clean restart and after a kill', async () => 
 
 test('a new replica joins, catches up and replaces an old one as a voter', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 30; i++) await set.produce(clientBatch(`b${i}`))
   await set.add(4)
   const target = [1, 2, 4].map((brokerId) => ({ brokerId, generation: 0 }))
@@ -88,7 +88,7 @@ test('a new replica joins, catches up and replaces an old one as a voter', async
   set.crash(3, { keep: 'none' })
   set.hosts.delete(3)
   set.crash(1, { keep: 'none' })
-  await set.elected([2, 4])
+  await set.awaitLeader([2, 4])
   assert.equal((await set.produce(clientBatch('by the new ones'))).kind, 'ok')
   await set.open(1)
   await set.runUntilCaughtUp()
@@ -99,7 +99,7 @@ test('a new replica joins, catches up and replaces an old one as a voter', async
 
 test('uncommitted batches of a deposed leader are truncated, and their producers get a retriable error', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('committed', { recordCount: 3 }))
   await set.runUntilCaughtUp()
   set.isolate(1)
@@ -109,7 +109,7 @@ test('uncommitted batches of a deposed leader are truncated, and their producers
   }
   await set.deliver()
   assert.deepEqual([set.at(1).bounds().logEndOffset, set.at(1).bounds().highWatermark], [23, 3])
-  await set.elected([2, 3])
+  await set.awaitLeader([2, 3])
   await set.until(() => outcomes.length === 4, 'the deposed leader answers its producers')
   assert.ok(outcomes.every((outcome) => outcome.kind === 'error' && outcome.error.code === 'NOT_LEADER_OR_FOLLOWER'))
   assert.ok(outcomes.every((outcome) => outcome.kind === 'error' && outcome.error.retriable))
@@ -127,13 +127,13 @@ test('uncommitted batches of a deposed leader are truncated, and their producers
 test('they are truncated also after a restart, when old batch boundaries are not in memory', async () => {
   for (const batchCount of [3, 1500]) {
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], tailBytes: 0 })
-    await set.elected()
+    await set.awaitLeader()
     await set.produce(clientBatch('committed', { recordCount: 3 }))
     await set.runUntilCaughtUp()
     set.isolate(1)
     for (let i = 0; i < batchCount; i++) set.send(clientBatch(`alone${i}`), () => undefined, 'all', 1)
     await set.run(100)
-    await set.elected([2, 3])
+    await set.awaitLeader([2, 3])
     for (let i = 0; i < 5; i++) await set.produce(clientBatch(`new${i}`, { recordCount: 2 }))
     set.crash(1, { keep: 'none' })
     set.heal()
@@ -146,14 +146,14 @@ test('they are truncated also after a restart, when old batch boundaries are not
 
 test('a sync that ends after its batches were truncated acknowledges no later ones', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('committed'))
   await set.runUntilCaughtUp()
   set.isolate(1)
   const release = set.host(1).fileSystem.holdSyncs()
   let outcome: ProduceOutcome | null = null
   set.send(clientBatch('alone', { recordCount: 4 }), (answer) => (outcome = answer), 'all', 1)
-  await set.elected([2, 3])
+  await set.awaitLeader([2, 3])
   await set.produce(clientBatch('new', { recordCount: 4 }))
   set.heal()
   // The leader and 1 are the only majority; 1 has the new batch in memory and the old one on disk.
@@ -178,14 +178,14 @@ test('a sync that ends after its batches were truncated acknowledges no later on
 
 test('after a failover the new leader knows the last five batches of each producer, and no truncated one', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   const batch = (sequence: number) => clientBatch(`s${sequence}`, { producerId: 7, baseSequence: sequence })
   for (let sequence = 0; sequence < 8; sequence++) await set.produce(batch(sequence))
   await set.runUntilCaughtUp()
   // The old leader appends five more that are never replicated: they replace all older ones in its producer state.
   set.isolate(1)
   for (let sequence = 8; sequence < 13; sequence++) set.send(batch(sequence), () => undefined, 'all', 1)
-  await set.elected([2, 3])
+  await set.awaitLeader([2, 3])
   for (let sequence = 3; sequence < 8; sequence++) {
     const outcome = await set.produce(batch(sequence))
     assert.deepEqual([outcome.kind, outcome.kind === 'ok' && outcome.duplicate], ['ok', true])
@@ -197,7 +197,7 @@ test('after a failover the new leader knows the last five batches of each produc
   // The old leader must have the same producer state once it leads again.
   const transfer = set.at(set.leaderId!).transferLeadership(1)
   assert.equal(transfer.kind, 'started')
-  await set.elected([1])
+  await set.awaitLeader([1])
   const again = await set.produce(batch(9))
   assert.equal(again.kind === 'error' && again.error.code, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
   const duplicate = await set.produce(batch(7))
@@ -211,7 +211,7 @@ test('after a failover the new leader knows the last five batches of each produc
 
 test('a leadership transfer takes a round trip', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('a'))
   await set.runUntilCaughtUp()
   set.at(2).transferLeadership(3)
@@ -225,14 +225,14 @@ test('a leadership transfer takes a round trip', async () => {
 test('after several elections without a batch all replicas store the same epochs', async () => {
   for (let elections = 2; elections <= 5; elections++) {
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-    await set.elected()
+    await set.awaitLeader()
     for (let i = 0; i < elections; i++) {
       const next = (set.leaderId! % 3) + 1
       set.at(set.leaderId!).transferLeadership(next)
-      await set.elected([next])
+      await set.awaitLeader([next])
       if (i % 2 === 1) {
         set.crash(next, { keep: 'none' })
-        await set.elected([1, 2, 3].filter((id) => id !== next))
+        await set.awaitLeader([1, 2, 3].filter((id) => id !== next))
         await set.open(next)
       }
     }
@@ -248,19 +248,19 @@ test('after several elections without a batch all replicas store the same epochs
 
 test('an idle group becomes quiescent, and elects a new leader when the old one fails', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('a'))
   await set.run(10_000)
   assert.equal(set.clock.timerCount, 0, 'no timers run')
   set.crash(set.leaderId!, { keep: 'none' })
-  await set.elected()
+  await set.awaitLeader()
   assert.equal((await set.produce(clientBatch('b'))).kind, 'ok')
   await set.close()
 })
 
 test('a deposed leader that has not noticed yet responds with a retriable error', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   const batch = (sequence: number) => clientBatch(`s${sequence}`, { producerId: 7, baseSequence: sequence })
   await set.produce(batch(0))
   await set.runUntilCaughtUp()
@@ -272,7 +272,7 @@ test('a deposed leader that has not noticed yet responds with a retriable error'
     () => set.at(1).bounds().leaderEpoch < Math.max(...[2, 3].map((id) => set.at(id).bounds().leaderEpoch)),
     'a new leader',
   )
-  const newLeader = await set.elected([2, 3])
+  const newLeader = await set.awaitLeader([2, 3])
   await set.produce(batch(1))
   await set.produce(batch(2))
   assert.equal(set.at(1).state().kind, 'serving')
@@ -287,7 +287,7 @@ test('a deposed leader that has not noticed yet responds with a retriable error'
 
 test('OUT_OF_ORDER_SEQUENCE_NUMBER is sent after a majority has confirmed the leader, and in order', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   const batch = (sequence: number) => clientBatch(`s${sequence}`, { producerId: 7, baseSequence: sequence })
   const outcomes: string[] = []
   const record = (outcome: ProduceOutcome) => outcomes.push(outcome.kind === 'ok' ? 'ok' : outcome.error.code)
@@ -300,7 +300,7 @@ test('OUT_OF_ORDER_SEQUENCE_NUMBER is sent after a majority has confirmed the le
 
 test('a leader keeps large batches in memory only for a follower that lacks them, or while consumers read', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected([1])
+  await set.awaitLeader([1])
   const batchBytes = 100_000
   const keptAfter = async (batchCount: number): Promise<number> => {
     for (let i = 0; i < batchCount; i++) await set.produce(clientBatch('b', { valueBytes: batchBytes }))

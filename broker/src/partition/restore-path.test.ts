@@ -38,7 +38,7 @@ async function readAll(partition: Partition): Promise<(readonly [number, number,
 
 test('batches are restored at their original offsets on all replicas, and producers continue after them', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   const producerId = 5
   const first = Buffer.concat([
     storedAt(3, 'a', { recordCount: 2, producerId }),
@@ -71,7 +71,7 @@ test('batches are restored at their original offsets on all replicas, and produc
 
 test('a log with a different end offset is not modified, and the error reports that offset', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('there', { recordCount: 4 }))
   const range = { startOffset: 0, endOffset: 1, batches: storedAt(0, 'a') }
   await assert.rejects(restore(set, range), {
@@ -84,7 +84,7 @@ test('a log with a different end offset is not modified, and the error reports t
 
 test('batches that are corrupt, outside of the range or out of order are rejected as a whole', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
-  await set.elected()
+  await set.awaitLeader()
   const damaged = storedAt(1, 'a')
   damaged[damaged.length - 1]! ^= 1
   const cases: readonly (readonly [string, number, Buffer])[] = [

@@ -36,7 +36,7 @@ export interface StoredRange {
   readonly batches: Buffer
 }
 
-interface Piece {
+interface BatchToAppend {
   readonly batch: Buffer
   readonly offsetCount: number
 }
@@ -55,12 +55,12 @@ export class RestorePath {
    * with an earlier offset, from which the next call continues.
    *
    * Errors: OFFSET_OUT_OF_RANGE if the log does not end at the start of the range (metadata `logEndOffset`);
-   * CORRUPT_MESSAGE, INVALID_RECORD; those of ServingErrors; DISK_FULL, OVERLOADED. After REQUEST_TIMED_OUT or
+   * CORRUPT_MESSAGE, INVALID_RECORD; any from ServingErrors; DISK_FULL, OVERLOADED. After REQUEST_TIMED_OUT or
    * LEADER_NOT_AVAILABLE, part of the range may be in the log.
    */
   async restore(range: StoredRange): Promise<number> {
     const { errors, group, log } = this.#parts
-    const pieces = [...piecesOf(range, this.#parts)]
+    const batchesToAppend = [...batchesCovering(range, this.#parts)]
     const unavailable = errors.current()
     if (unavailable !== null) throw unavailable
     if (group.endOffset !== range.startOffset) throw this.#endOffsetMismatch(range.startOffset, group.endOffset)
@@ -70,9 +70,9 @@ export class RestorePath {
         'the disks of this partition are nearly full: it rejects writes until disk space is freed',
       )
     }
-    const endOffset = this.#propose(pieces)
+    const endOffset = this.#propose(batchesToAppend)
     const { leaderEpoch } = group
-    group.proposed()
+    group.drainIfLarge()
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
       isDone: () => group.highWatermark >= endOffset,
@@ -83,15 +83,15 @@ export class RestorePath {
   }
 
   /** @returns the end offset of the accepted batches. */
-  #propose(pieces: readonly Piece[]): Offset {
+  #propose(batchesToAppend: readonly BatchToAppend[]): Offset {
     const { group, producers, context } = this.#parts
-    for (const [index, { batch, offsetCount }] of pieces.entries()) {
+    for (const [index, { batch, offsetCount }] of batchesToAppend.entries()) {
       const proposed = group.propose(batch, offsetCount)
       if (proposed.kind !== 'accepted') {
         if (index === 0 || proposed.kind !== 'overloaded') throw proposalError(proposed, this.#parts)
         break
       }
-      context.diskSpace.spend(batch.length)
+      context.diskSpace.reserve(batch.length)
       producers.advanceTo(proposed.end)
     }
     return group.endOffset
@@ -111,15 +111,15 @@ export class RestorePath {
 }
 
 /** Batches that cover the whole range. Errors: CORRUPT_MESSAGE, INVALID_RECORD, INVALID_REQUEST. */
-export function* piecesOf(range: StoredRange, target: PartitionName): Generator<Piece, void, undefined> {
+export function* batchesCovering(range: StoredRange, target: PartitionName): Generator<BatchToAppend, void, undefined> {
   const { batches, endOffset } = range
-  let position = range.startOffset
+  let nextOffset = range.startOffset
   for (const { position: at, header } of iterateBatches(batches)) {
     const batch = batches.subarray(at, at + header.sizeBytes)
     validateBatch(batch, { maxBatchBytes: BATCH_BYTES_MAX, source: 'log' })
     const { baseOffset, lastOffset, lastOffsetDelta } = header
-    if (baseOffset < position || lastOffset >= endOffset) {
-      const text = `a batch has offsets ${baseOffset} to ${lastOffset}; they must lie in ${position} to ${endOffset - 1}`
+    if (baseOffset < nextOffset || lastOffset >= endOffset) {
+      const text = `a batch has offsets ${baseOffset} to ${lastOffset}; they must lie in ${nextOffset} to ${endOffset - 1}`
       throw new StratalogError('INVALID_REQUEST', text, { ...target, metadata: { field: 'record_batches' } })
     }
     if (header.control) {
@@ -127,17 +127,17 @@ export function* piecesOf(range: StoredRange, target: PartitionName): Generator<
       throw new StratalogError('INVALID_RECORD', text, target)
     }
     if (header.producerId !== null) removeProducer(batch, 0)
-    yield* emptyPieces(position, baseOffset)
+    yield* emptyBatches(nextOffset, baseOffset)
     yield { batch, offsetCount: lastOffsetDelta + 1 }
-    position = lastOffset + 1
+    nextOffset = lastOffset + 1
   }
-  yield* emptyPieces(position, endOffset)
+  yield* emptyBatches(nextOffset, endOffset)
 }
 
-function* emptyPieces(startOffset: number, endOffset: number): Generator<Piece, void, undefined> {
-  for (let position = startOffset; position < endOffset; ) {
-    const offsetCount = Math.min(endOffset - position, BATCH_OFFSETS_MAX)
+function* emptyBatches(startOffset: number, endOffset: number): Generator<BatchToAppend, void, undefined> {
+  for (let nextOffset = startOffset; nextOffset < endOffset; ) {
+    const offsetCount = Math.min(endOffset - nextOffset, BATCH_OFFSETS_MAX)
     yield { batch: encodeEmptyBatch(offsetCount), offsetCount }
-    position += offsetCount
+    nextOffset += offsetCount
   }
 }

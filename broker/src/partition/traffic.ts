@@ -16,7 +16,7 @@ export interface TrafficCounts {
 /** Counters with earlier samples, for computing rates: see service/statistics/traffic-rates.ts. */
 export interface SampledCounts extends TrafficCounts {
   /** Earlier samples of the counters; null while nothing was counted. */
-  marks: number[] | null
+  samples: number[] | null
 }
 
 /** The total traffic of all partitions of a broker. */
@@ -24,7 +24,7 @@ export class BrokerTraffic implements SampledCounts {
   recordsIn = 0
   bytesIn = 0
   bytesOut = 0
-  marks: number[] | null = null
+  samples: number[] | null = null
   /** Latency from the append of a batch to its acknowledgement or timeout. */
   readonly acknowledgements: Histogram = new Histogram()
   /** Latency of batch reads from memory or disk, excluding time spent waiting for new batches. */
@@ -35,21 +35,21 @@ export class PartitionTraffic implements SampledCounts {
   recordsIn = 0
   bytesIn = 0
   bytesOut = 0
-  marks: number[] | null = null
+  samples: number[] | null = null
   readonly #total: BrokerTraffic
 
   constructor(total: BrokerTraffic) {
     this.#total = total
   }
 
-  written(recordCount: number, bytes: number): void {
+  recordWrite(recordCount: number, bytes: number): void {
     this.recordsIn += recordCount
     this.bytesIn += bytes
     this.#total.recordsIn += recordCount
     this.#total.bytesIn += bytes
   }
 
-  read(bytes: number): void {
+  recordRead(bytes: number): void {
     this.bytesOut += bytes
     this.#total.bytesOut += bytes
   }

@@ -56,8 +56,8 @@ export class TransactionPath {
   }
 
   /**
-   * Resolves when the marker is committed, or when an earlier marker of this transaction is.
-   * Errors: those of ServingErrors; OVERLOADED, REQUEST_TIMED_OUT. After an error the marker may still be committed;
+   * Appends the marker, and resolves when it or an earlier marker of this transaction is committed.
+   * Errors: any from ServingErrors; OVERLOADED, REQUEST_TIMED_OUT. After an error the marker may still be committed;
    * retrying is safe.
    */
   async end(request: TransactionEnd): Promise<void> {
@@ -67,8 +67,8 @@ export class TransactionPath {
     const { leaderEpoch } = group
     const status = producers.statusOf(request.producerId)
     const isOpen = status !== null && status.openFrom !== null && status.producerEpoch <= request.producerEpoch
-    const isKnown = status !== null && status.producerEpoch >= request.nextEpoch
-    if (isOpen || !isKnown) this.#propose(request, isOpen ? status : null)
+    const hasNextEpoch = status !== null && status.producerEpoch >= request.nextEpoch
+    if (isOpen || !hasNextEpoch) this.#propose(request, isOpen ? status : null)
     const { endOffset } = group
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
@@ -98,7 +98,7 @@ export class TransactionPath {
     if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     const { base: baseOffset, term: leaderEpoch } = proposed
     producers.endTransaction({ producerId, producerEpoch: nextEpoch }, { baseOffset, leaderEpoch }, nowMs)
-    group.proposed()
+    group.drainIfLarge()
   }
 
   #timeoutError(): StratalogError {

@@ -42,7 +42,7 @@ async function end(set: ReplicaSet, producerId: number, isCommit: boolean, produ
 
 test('records of a transaction are seen when it is committed, and never when it is aborted', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   await set.produce(clientBatch('plain'))
   await write(set, 'a', 7)
   await write(set, 'b', 8)
@@ -225,7 +225,7 @@ class Run {
     }
     labels.push(label)
     for (;;) {
-      await this.#set.elected()
+      await this.#set.awaitLeader()
       const outcome = await this.#set.produce(clientBatch(label, options))
       if (outcome.kind === 'ok') {
         this.#written.push({ offset: outcome.baseOffset, value: `${label}-0`.padEnd(40), transaction })
@@ -241,7 +241,7 @@ class Run {
     transaction.isCommit = this.#set.random() < 0.5
     if (this.#set.random() < 0.3) await this.#endAtDeposedLeader(transaction)
     for (;;) {
-      await this.#set.elected()
+      await this.#set.awaitLeader()
       try {
         await end(this.#set, producerId, transaction.isCommit, epoch)
         break
@@ -256,7 +256,7 @@ class Run {
   /** Its marker is truncated again. */
   async #endAtDeposedLeader({ producerId, epoch, isCommit }: Transaction): Promise<void> {
     const set = this.#set
-    await set.elected()
+    await set.awaitLeader()
     const deposed = set.leaderId!
     set.isolate(deposed)
     const others = [1, 2, 3].filter((brokerId) => brokerId !== deposed)
@@ -267,7 +267,7 @@ class Run {
       .catch(() => undefined)
     await set.run(100)
     this.#checkEnds()
-    await set.elected(others)
+    await set.awaitLeader(others)
     set.heal()
     await set.runUntilCaughtUp()
     this.#checkEnds()
@@ -298,7 +298,7 @@ for (const seed of fixedSeeds(6)) {
   test(`transactions have one outcome at every replica, whatever fails (seed ${seed})`, async () => {
     const config = { segmentBytesMax: 1_500, indexIntervalBytes: 200 }
     const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], seed, config, tailBytes: seed % 2 === 0 ? 0 : 1e6 })
-    await set.elected()
+    await set.awaitLeader()
     const run = new Run(set)
     for (let step = 0; step < 150; step++) await run.step()
     await run.endAll()

@@ -6,13 +6,13 @@ import type { PartitionLog } from '../log/partition-log.ts'
  * Resolves with the offset, at most `wantedEnd`, below which all jobs of the partition are finished; 0 if that is
  * unknown. Never rejects.
  */
-export type FinishedEnd = (wantedEnd: number) => Promise<number>
+export type FinishedEndQuery = (wantedEnd: number) => Promise<number>
 
 /** The end of the log prefix, at most `wantedEnd`, that has no unfinished job. */
 export async function removableEnd(
   log: Pick<PartitionLog, 'visibleEnd' | 'readableFrom'>,
   wantedEnd: Offset,
-  finishedEnd: FinishedEnd,
+  finishedEnd: FinishedEndQuery,
 ): Promise<number> {
   // Consumer groups do not advance over trailing control batches, and need not advance over deleted records.
   const jobsEnd = log.visibleEnd(wantedEnd)

@@ -16,7 +16,7 @@ async function produce(set: ReplicaSet, batch: Buffer, options: Partial<ProduceO
 test('batches that the broker writes are exempt from limits that only a client could react to', async () => {
   const limits = { timestampBeforeMaxMs: 0, timestampAfterMaxMs: 0, maxDecompressedBytes: 100, maxMessageBytes: 1000 }
   const set = await ReplicaSet.start({ brokerIds: [1], config: { ...limits, compressionType: 'uncompressed' } })
-  await set.elected()
+  await set.awaitLeader()
   const large = (timestamp: number): Buffer => keyedClientBatch([['k', '.'.repeat(5000)]], 'gzip', timestamp)
   const small = (): Buffer => keyedClientBatch([['k', 'v']], 'gzip', 5)
   assert.equal(await produce(set, small(), {}), 'INVALID_TIMESTAMP')
@@ -35,7 +35,7 @@ test('batches that the broker writes are exempt from limits that only a client c
 
 test('a sole replica reports its end only once it covers the batches acknowledged with acks=leader', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
-  const partition = await set.elected()
+  const partition = await set.awaitLeader()
   assert.equal(partition.awaitAcknowledged(), null)
   const { endAtAck, wait } = await new Promise<{ endAtAck: number; wait: Promise<void> | null }>((resolve) =>
     partition.produce(clientBatch('a'), { acks: 'leader', timeoutMs: 1000 }, () =>

@@ -22,7 +22,7 @@ import type { Message } from 'raft-ts'
 import { FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import { BROKER_ID_MAX } from '../replication/raft-ids.ts'
 import { adoptMemory } from '../runtime/frame-memory.ts'
-import { MalformedFrame, wellFormed } from './malformed-frame.ts'
+import { assertWellFormed, MalformedFrame } from './malformed-frame.ts'
 import { decodeMessages, encodeMessages } from './message-codec.ts'
 import type { PeerAddress, PeerIdentity } from './peer-network.ts'
 import { agreedVersion, PROTOCOL_VERSIONS, type ProtocolVersions } from './protocol-version.ts'
@@ -68,7 +68,7 @@ export type DecodedFrame =
 
 type Header = stratalog.v1.PeerFrame.$Properties
 
-/** The Buffers in the frame must not change until they are sent. */
+/** Encodes a frame. Its Buffers are not copied, so they must not change until they are sent. */
 export function encodeFrame(frame: PeerFrame): EncodedFrame {
   const { header, payload } = partsOf(frame)
   const bytes = stratalog.v1.PeerFrame.encode(header).finish()
@@ -96,7 +96,7 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
 }
 
 /**
- * If the frame contains only appends, starts reference counting so that its memory is freed once its batches are
+ * Starts reference counting for a frame that contains only appends, so that its memory is freed once its batches are
  * written. Other frames are left to the garbage collector, because their messages may refer to the header's memory.
  *
  * @param payload the frame's payload, in memory that nothing else uses.
@@ -150,13 +150,13 @@ function frameOf(header: Header, payload: Buffer): PeerFrame | null {
   if (raft) return { kind: 'raft', messages: decodeMessages(raft.messages ?? [], payload) }
   if (request) return { kind: 'request', id: request.id ?? 0, request: request.kind ?? '', body: payload }
   if (response?.error) {
-    wellFormed(payload.length === 0, 'an error with a payload')
+    assertWellFormed(payload.length === 0, 'an error with a payload')
     return { kind: 'error', id: response.id ?? 0, error: fromErrorDetail(response.error) }
   }
   if (response) return { kind: 'answer', id: response.id ?? 0, body: payload }
   if (news) return { kind: 'announcement', announcement: news.kind ?? '', body: payload }
   const frame = payloadlessFrameOf(header)
-  wellFormed(frame === null || payload.length === 0, () => `unexpected payload of ${payload.length} bytes`)
+  assertWellFormed(frame === null || payload.length === 0, () => `unexpected payload of ${payload.length} bytes`)
   return frame
 }
 
@@ -205,10 +205,10 @@ function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
   const runs = fields.runs ?? []
   const registeredAt = fields.registeredAt ?? 0
   if (agreedVersion(PROTOCOL_VERSIONS, versions) !== null) {
-    wellFormed(Number.isSafeInteger(registeredAt) && registeredAt >= 0, () => `registered at ${registeredAt}`)
-    wellFormed(brokerId <= BROKER_ID_MAX, () => `broker id ${brokerId}`)
-    wellFormed(runs.length > 0, () => 'no runs')
-    wellFormed((fields.port ?? 0) <= 0xffff, () => `port ${fields.port}`)
+    assertWellFormed(Number.isSafeInteger(registeredAt) && registeredAt >= 0, () => `registered at ${registeredAt}`)
+    assertWellFormed(brokerId <= BROKER_ID_MAX, () => `broker id ${brokerId}`)
+    assertWellFormed(runs.length > 0, () => 'no runs')
+    assertWellFormed((fields.port ?? 0) <= 0xffff, () => `port ${fields.port}`)
   }
   const { clusterId, directoryId, version, host, port } = fields
   return {
@@ -231,7 +231,10 @@ function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
 
 function listenerOf(listener: stratalog.v1.PeerClientListener.$Properties): readonly [string, PeerAddress] {
   const { name, host, port } = listener as stratalog.v1.PeerClientListener
-  wellFormed(name !== '' && host !== '' && port > 0 && port <= 0xffff, () => `a listener ${name} at ${host}:${port}`)
+  assertWellFormed(
+    name !== '' && host !== '' && port > 0 && port <= 0xffff,
+    () => `a listener ${name} at ${host}:${port}`,
+  )
   return [name, { host, port }]
 }
 

@@ -5,19 +5,19 @@ import { peerName } from '../config/peer-name.ts'
 import type { Hello } from './frame-codec.ts'
 import type { PeerCertificate } from './peer-certificate.ts'
 import type { PeerIdentity, PeerListener, Rejection } from './peer-network.ts'
-import { agreedVersion, noCommonVersion, PROTOCOL_VERSIONS } from './protocol-version.ts'
+import { agreedVersion, describeVersionMismatch, PROTOCOL_VERSIONS } from './protocol-version.ts'
 
 export type { Rejection }
 
 export interface HelloExpectation {
   /** This broker's identity. */
-  readonly own: PeerIdentity
+  readonly local: PeerIdentity
   /** The broker that this side dialled; null on the accepting side. */
   readonly brokerId: number | null
   /** The peer's certificate; null without TLS. */
   readonly certificate: PeerCertificate | null
   /** An additional check, run last. Returns the reason to reject the peer, or null. */
-  readonly refusal: (peer: PeerIdentity) => Rejection | null
+  readonly extraCheck: (peer: PeerIdentity) => Rejection | null
 }
 
 /**
@@ -28,45 +28,49 @@ const FOUNDED_TWICE = 'was founded twice'
 
 /** Returns the reason to reject the hello, or null if it is accepted. */
 export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection | null {
-  const { own } = expected
+  const { local } = expected
   const peer = hello.identity
   // Authenticate first: no other field of the hello can be trusted before that.
   const revoked = revocationRejection(expected.certificate)
   if (revoked !== null) return revoked
-  const mismatch = identityMismatchOf(peer, own, expected.certificate)
+  const mismatch = identityMismatchOf(peer, local, expected.certificate)
   if (mismatch !== null) return unavailable(mismatch)
   if (agreedVersion(PROTOCOL_VERSIONS, hello.versions) === null) {
-    const us = { brokerId: own.brokerId, release: own.version, versions: PROTOCOL_VERSIONS }
+    const localBroker = { brokerId: local.brokerId, release: local.version, versions: PROTOCOL_VERSIONS }
     return unavailable(
-      noCommonVersion(us, { brokerId: peer.brokerId, release: peer.version, versions: hello.versions }),
+      describeVersionMismatch(localBroker, {
+        brokerId: peer.brokerId,
+        release: peer.version,
+        versions: hello.versions,
+      }),
     )
   }
   // Check the cluster before the broker ids, which are only comparable within one cluster.
-  const otherCluster = clusterRejection(peer, own)
+  const otherCluster = clusterRejection(peer, local)
   if (otherCluster !== null) return otherCluster
-  if (peer.brokerId === own.brokerId) {
+  if (peer.brokerId === local.brokerId) {
     return unavailable(
-      peer.directoryId === own.directoryId
-        ? `broker ${own.brokerId} is connected to itself: an address of another broker leads back here`
-        : `two brokers have the id ${own.brokerId}: this one with directory ${own.directoryId}, the other with ${peer.directoryId}`,
+      peer.directoryId === local.directoryId
+        ? `broker ${local.brokerId} is connected to itself: an address of another broker leads back here`
+        : `two brokers have the id ${local.brokerId}: this one with directory ${local.directoryId}, the other with ${peer.directoryId}`,
     )
   }
   if (expected.brokerId !== null && peer.brokerId !== expected.brokerId) {
     return unavailable(`broker ${peer.brokerId} responds at the address of broker ${expected.brokerId}`)
   }
-  return expected.refusal(peer)
+  return expected.extraCheck(peer)
 }
 
 /**
- * Rejects a peer with another cluster id or founding id; null for any other peer. A broker may learn its own ids after the
- * handshake, so this is checked for open connections too.
+ * Rejects a peer with another cluster id or founding id (the random id chosen when a cluster is bootstrapped). Returns
+ * null for any other peer. A broker may learn its own ids after the handshake, so open connections are checked too.
  */
-export function clusterRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | null {
-  if (peer.clusterId !== null && own.clusterId !== null && peer.clusterId !== own.clusterId) {
-    const reason = `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, broker ${own.brokerId} to ${own.clusterId}`
+export function clusterRejection(peer: PeerIdentity, local: PeerIdentity): Rejection | null {
+  if (peer.clusterId !== null && local.clusterId !== null && peer.clusterId !== local.clusterId) {
+    const reason = `broker ${peer.brokerId} belongs to cluster ${peer.clusterId}, broker ${local.brokerId} to ${local.clusterId}`
     return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
   }
-  return foundingRejection(peer, own)
+  return foundingRejection(peer, local)
 }
 
 /**
@@ -77,11 +81,11 @@ export function revocationRejection(certificate: PeerCertificate | null): Reject
   return certificate?.isRevoked() ? unavailable('its certificate is revoked') : null
 }
 
-function foundingRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | null {
-  if (peer.foundingId === null || own.foundingId === null || peer.foundingId === own.foundingId) return null
+function foundingRejection(peer: PeerIdentity, local: PeerIdentity): Rejection | null {
+  if (peer.foundingId === null || local.foundingId === null || peer.foundingId === local.foundingId) return null
   const reason =
-    `cluster ${own.clusterId ?? peer.clusterId} ${FOUNDED_TWICE}, probably by controllers with empty data directories: broker ` +
-    `${peer.brokerId} has founding id ${peer.foundingId} and broker ${own.brokerId} has ${own.foundingId}. Keep both data ` +
+    `cluster ${local.clusterId ?? peer.clusterId} ${FOUNDED_TWICE}, probably by controllers with empty data directories: broker ` +
+    `${peer.brokerId} has founding id ${peer.foundingId} and broker ${local.brokerId} has ${local.foundingId}. Keep both data ` +
     'directories, and see "The cluster was founded twice" in docs/runbook.md'
   return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
 }
@@ -92,9 +96,13 @@ export function isFoundingRejection({ code, reason }: Rejection): boolean {
 }
 
 /** Returns why the certificate does not authenticate the broker named in the hello, or null if it does. */
-function identityMismatchOf(peer: PeerIdentity, own: PeerIdentity, certificate: PeerCertificate | null): string | null {
+function identityMismatchOf(
+  peer: PeerIdentity,
+  local: PeerIdentity,
+  certificate: PeerCertificate | null,
+): string | null {
   if (certificate === null) return null
-  const clusterId = own.clusterId ?? peer.clusterId
+  const clusterId = local.clusterId ?? peer.clusterId
   if (clusterId === null)
     return 'neither side belongs to a cluster yet, which certificates have to name: set cluster.id'
   if (certificate.identifies(peer.brokerId, clusterId)) return null

@@ -4,7 +4,7 @@ import type { PeerAddress, PeerIdentity } from './peer-network.ts'
 export class ListenerAddresses {
   readonly #byBroker = new Map<number, NonNullable<PeerIdentity['listeners']>>()
 
-  learn({ brokerId, listeners = new Map() }: PeerIdentity): void {
+  update({ brokerId, listeners = new Map() }: PeerIdentity): void {
     this.#byBroker.set(brokerId, listeners)
   }
 

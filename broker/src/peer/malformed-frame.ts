@@ -7,6 +7,6 @@ export class MalformedFrame extends Error {
  * Throws MalformedFrame unless `condition` holds.
  * @param reason describes the defect, without a final period.
  */
-export function wellFormed(condition: boolean, reason: string | (() => string)): asserts condition {
+export function assertWellFormed(condition: boolean, reason: string | (() => string)): asserts condition {
   if (!condition) throw new MalformedFrame(typeof reason === 'string' ? reason : reason())
 }

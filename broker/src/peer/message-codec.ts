@@ -12,7 +12,7 @@ import { InvariantError, invariant, type stratalog } from '@stratalog/proto'
 import { baseOffsetOf, iterateBatches, lastOffsetOf, sizeOf, verifyBatchCrc } from '@stratalog/proto/records'
 import type { AppendMessage, Entry, Message } from 'raft-ts'
 import { entriesIn } from '../replication/entry-codec.ts'
-import { MalformedFrame, wellFormed } from './malformed-frame.ts'
+import { assertWellFormed, MalformedFrame } from './malformed-frame.ts'
 import { messageOf, type RaftFields } from './message-fields.ts'
 import { fieldsOf } from './message-fields-writer.ts'
 import { GroupKeyReader, GroupKeyWriter } from './raft-group-key.ts'
@@ -39,20 +39,23 @@ export function encodeMessages(messages: readonly Message<Buffer>[]): EncodedMes
   return { fields, payload }
 }
 
-/** Buffers in the messages are views of `payload`. Errors: MalformedFrame. */
+/** Decodes the messages of one frame. Their Buffers are views of `payload`. Errors: MalformedFrame. */
 export function decodeMessages(fields: readonly RaftFields[], payload: Buffer): Message<Buffer>[] {
   const groups = new GroupKeyReader()
   let position = 0
   const messages = fields.map((each) => {
     const group = groups.read(each.topicId ?? NO_BYTES, each.partition ?? 0)
-    wellFormed(group !== null, 'a message names no group')
+    assertWellFormed(group !== null, 'a message names no group')
     const end = position + (each.payloadBytes ?? 0)
-    wellFormed(end <= payload.length, 'messages claim more payload than there is')
+    assertWellFormed(end <= payload.length, 'messages claim more payload than there is')
     const bytes = payload.subarray(position, end)
     position = end
     return messageOf(each, group, bytes, entriesOf)
   })
-  wellFormed(position === payload.length, () => `${payload.length - position} bytes of payload belong to no message`)
+  assertWellFormed(
+    position === payload.length,
+    () => `${payload.length - position} bytes of payload belong to no message`,
+  )
   return messages
 }
 
@@ -130,16 +133,19 @@ function batchOf(entry: Entry<Buffer>): Buffer {
 function entriesOf(append: Pick<AppendMessage<Buffer>, 'prev' | 'prevTerm' | 'term'>, bytes: Buffer): Entry<Buffer>[] {
   let end = append.prev
   let term = append.prevTerm
-  wellFormed(term <= append.term, 'the previous term exceeds the term of the message')
+  assertWellFormed(term <= append.term, 'the previous term exceeds the term of the message')
   try {
     for (const { position, header } of iterateBatches(bytes)) {
-      wellFormed(header.baseOffset === end, () => `a batch begins at ${header.baseOffset} instead of ${end}`)
-      wellFormed(header.lastOffset < Number.MAX_SAFE_INTEGER, 'a batch ends beyond 2^53')
-      wellFormed(
+      assertWellFormed(header.baseOffset === end, () => `a batch begins at ${header.baseOffset} instead of ${end}`)
+      assertWellFormed(header.lastOffset < Number.MAX_SAFE_INTEGER, 'a batch ends beyond 2^53')
+      assertWellFormed(
         header.leaderEpoch >= term && header.leaderEpoch <= append.term && header.leaderEpoch > 0,
         () => `a batch of epoch ${header.leaderEpoch} follows ${term} in a message of term ${append.term}`,
       )
-      wellFormed(verifyBatchCrc(bytes, position, header.sizeBytes), () => `the batch at ${end} does not match its CRC`)
+      assertWellFormed(
+        verifyBatchCrc(bytes, position, header.sizeBytes),
+        () => `the batch at ${end} does not match its CRC`,
+      )
       end = header.lastOffset + 1
       term = header.leaderEpoch
     }

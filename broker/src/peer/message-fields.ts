@@ -14,7 +14,7 @@ import {
   type Snapshot,
   type Term,
 } from 'raft-ts'
-import { wellFormed } from './malformed-frame.ts'
+import { assertWellFormed } from './malformed-frame.ts'
 
 /** A message as the generated decoder returns it: fields with default values may be absent. */
 export type RaftFields = stratalog.v1.RaftMessage.$Properties
@@ -35,7 +35,7 @@ const Type: typeof stratalog.v1.RaftMessageType = stratalog.v1.RaftMessageType
 const NODE_MAX = 0x7fff_ffff
 
 export function messageOf(fields: RaftFields, group: string, bytes: Buffer, entriesOf: EntriesReader): Message<Buffer> {
-  const envelope = { group, from: node(fields.from), to: node(fields.to), term: term(fields.term) }
+  const envelope = { group, from: checkedNodeId(fields.from), to: checkedNodeId(fields.to), term: term(fields.term) }
   switch (fields.type) {
     case Type.RAFT_MESSAGE_TYPE_APPEND: {
       const { from, to } = envelope
@@ -55,7 +55,7 @@ export function messageOf(fields: RaftFields, group: string, bytes: Buffer, entr
       return { type: 'forward-proposal', ...envelope, ...sizes, data: dataOf(fields, bytes), change }
     }
     default:
-      wellFormed(bytes.length === 0, () => `a message of type ${fields.type} has a payload`)
+      assertWellFormed(bytes.length === 0, () => `a message of type ${fields.type} has a payload`)
       return payloadlessMessageOf(fields, envelope)
   }
 }
@@ -86,7 +86,7 @@ function payloadlessMessageOf(fields: RaftFields, envelope: Envelope): Message<B
     case Type.RAFT_MESSAGE_TYPE_TIMEOUT_NOW:
       return { type: 'timeout-now', ...envelope }
     case Type.RAFT_MESSAGE_TYPE_TRANSFER_REQUEST:
-      return { type: 'transfer-request', ...envelope, target: node(fields.target) }
+      return { type: 'transfer-request', ...envelope, target: checkedNodeId(fields.target) }
     case Type.RAFT_MESSAGE_TYPE_READ_REQUEST:
       return { type: 'read-request', ...envelope, context: contextOf(fields) }
     case Type.RAFT_MESSAGE_TYPE_READ_RESPONSE:
@@ -115,17 +115,17 @@ function voteOf(fields: RaftFields, envelope: Envelope): Message<Buffer> {
       return fields.provisional ? { ...response, provisional: true } : response
     }
     default:
-      wellFormed(false, () => `message type ${fields.type} is not known`)
+      assertWellFormed(false, () => `message type ${fields.type} is not known`)
   }
 }
 
 function snapshotOf({ snapshot }: RaftFields, data: Buffer | null): Snapshot<Buffer> {
-  wellFormed(snapshot !== null && snapshot !== undefined, 'a snapshot message without a snapshot')
+  assertWellFormed(snapshot !== null && snapshot !== undefined, 'a snapshot message without a snapshot')
   const confState = {
-    voters: nodes(snapshot.voters),
-    votersOutgoing: nodes(snapshot.votersOutgoing),
-    learners: nodes(snapshot.learners),
-    learnersNext: nodes(snapshot.learnersNext),
+    voters: checkedNodeIds(snapshot.voters),
+    votersOutgoing: checkedNodeIds(snapshot.votersOutgoing),
+    learners: checkedNodeIds(snapshot.learners),
+    learnersNext: checkedNodeIds(snapshot.learnersNext),
     autoLeave: snapshot.autoLeave === true,
   }
   const { position: at, term: atTerm, confPosition } = snapshot
@@ -134,7 +134,7 @@ function snapshotOf({ snapshot }: RaftFields, data: Buffer | null): Snapshot<Buf
 
 function dataOf(fields: RaftFields, bytes: Buffer): Buffer | null {
   if (fields.hasPayload === true) return bytes
-  wellFormed(bytes.length === 0, 'a message without data has a payload')
+  assertWellFormed(bytes.length === 0, 'a message without data has a payload')
   return null
 }
 
@@ -147,7 +147,7 @@ function changeOf(text: string | null): ConfChange | null {
   } catch {
     change = null
   }
-  wellFormed(isConfChange(change), 'an invalid membership change')
+  assertWellFormed(isConfChange(change), 'an invalid membership change')
   return change
 }
 
@@ -157,19 +157,19 @@ function isConfChange(value: unknown): value is ConfChange {
 
 function contextOf({ contextText, contextNumber }: RaftFields): ReadContext {
   const context = contextText ?? contextNumber ?? null
-  wellFormed(context !== null, 'a read without a context')
+  assertWellFormed(context !== null, 'a read without a context')
   return context
 }
 
 function position(value: number | null | undefined): Position {
   const checked = value ?? 0
-  wellFormed(isPosition(checked), () => `position ${checked}`)
+  assertWellFormed(isPosition(checked), () => `position ${checked}`)
   return asInteger(checked)
 }
 
 function term(value: number | null | undefined): Term {
   const checked = value ?? 0
-  wellFormed(isTerm(checked), () => `term ${checked}`)
+  assertWellFormed(isTerm(checked), () => `term ${checked}`)
   return asInteger(checked)
 }
 
@@ -181,12 +181,12 @@ function asInteger(whole: number): number {
   return Math.trunc(whole)
 }
 
-function node(value: number | null | undefined): NodeId {
+function checkedNodeId(value: number | null | undefined): NodeId {
   const checked = value ?? 0
-  wellFormed(isNodeId(checked) && checked <= NODE_MAX, () => `node ${checked}`)
+  assertWellFormed(isNodeId(checked) && checked <= NODE_MAX, () => `node ${checked}`)
   return checked
 }
 
-function nodes(values: readonly number[] | null | undefined): NodeId[] {
-  return (values ?? []).map(node)
+function checkedNodeIds(values: readonly number[] | null | undefined): NodeId[] {
+  return (values ?? []).map(checkedNodeId)
 }

@@ -3,7 +3,7 @@ import { invariant, StratalogError } from '@stratalog/proto'
 import type { PeerNetwork } from './peer-network.ts'
 import { PeerStats } from './peer-stats.ts'
 
-/** Requests fail, and sending a message violates an invariant. */
+/** Creates a network without peers. Its requests fail, and sending a message violates an invariant. */
 export function noPeers(): PeerNetwork {
   const unavailable = async () => {
     throw new StratalogError('BROKER_NOT_AVAILABLE')

@@ -19,7 +19,10 @@ export interface PeerCertificate {
 /** Ignore the common name, and reject wildcards, which would match every broker. */
 const EXACT_MATCH = { subject: 'never', wildcards: false } as const
 
-/** @param isShared whether all brokers of a cluster may use one certificate, which lets them impersonate each other. */
+/**
+ * Wraps the certificate that a peer presented.
+ * @param isShared whether all brokers of a cluster may use one certificate, which lets them impersonate each other.
+ */
 export function peerCertificate(
   certificate: X509Certificate,
   isShared: boolean,

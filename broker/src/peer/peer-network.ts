@@ -28,7 +28,7 @@ export function addressesOf({ host, port, alternatives = [] }: PeerRoute): reado
 /** Wildcard hosts of a broker that listens on all interfaces and advertises no address. Peers cannot dial them. */
 const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['', '0.0.0.0', '::'])
 
-export function isReachable({ host }: PeerAddress): boolean {
+export function isDialable({ host }: PeerAddress): boolean {
   return !WILDCARD_HOSTS.has(host)
 }
 
@@ -61,14 +61,14 @@ export interface PeerIdentity {
   readonly listeners?: ReadonlyMap<string, PeerAddress>
 }
 
-/** A broker that was rejected because it has a different cluster id or founding id. */
+/** A broker that was rejected because it has a different cluster id or {@link PeerIdentity.foundingId}. */
 export interface ForeignPeer {
   readonly brokerId: number
   readonly reason: string
   /** Whether this broker opened the connection, to an address of `brokerId`. */
   readonly isDialled: boolean
   /** Whether the peer has this cluster's id but a different founding id. */
-  readonly isOtherFounding: boolean
+  readonly hasOtherFoundingId: boolean
 }
 
 /** Why a connection between brokers is refused. */

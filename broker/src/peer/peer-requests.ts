@@ -96,7 +96,7 @@ export class PeerRequests {
     handle: (request: Request, from: PeerIdentity) => Response | Promise<Response>,
   ): void {
     const receive = async (body: Buffer, from: PeerIdentity): Promise<Buffer> => {
-      const request = decoded(type.request, body, 'INVALID_REQUEST', `the request ${type.kind}`)
+      const request = decodeBody(type.request, body, 'INVALID_REQUEST', `the request ${type.kind}`)
       return type.response.encode(await handle(request, from))
     }
     invariant(!this.#handlers.has(type.kind), () => `${type.kind} is served twice`)
@@ -112,7 +112,7 @@ export class PeerRequests {
 
   #handler(kind: string): Handler {
     const handler = this.#handlers.get(kind)
-    if (handler === undefined) throw new StratalogError('INVALID_REQUEST', unknownKind(kind))
+    if (handler === undefined) throw new StratalogError('INVALID_REQUEST', unknownKindMessage(kind))
     return handler
   }
 }
@@ -121,13 +121,13 @@ export class PeerRequests {
  * The error message for an unknown kind. It is part of the protocol: a malformed request has the same error code, so
  * brokers of every release match on this text.
  */
-function unknownKind(kind: string): string {
+function unknownKindMessage(kind: string): string {
   return `this broker knows no request ${kind}`
 }
 
 /** Whether the error means that the peer's release does not support this request kind. */
 export function isUnknownRequest(error: unknown, { kind }: { readonly kind: string }): error is StratalogError {
-  return isStratalogError(error, 'INVALID_REQUEST') && error.message.endsWith(unknownKind(kind))
+  return isStratalogError(error, 'INVALID_REQUEST') && error.message.endsWith(unknownKindMessage(kind))
 }
 
 function decodeResponse<Response>(
@@ -135,10 +135,10 @@ function decodeResponse<Response>(
   bytes: Buffer,
   from: string,
 ): Response {
-  return decoded(response, bytes, 'UNKNOWN_SERVER_ERROR', `the response of ${from} to ${kind}`)
+  return decodeBody(response, bytes, 'UNKNOWN_SERVER_ERROR', `the response of ${from} to ${kind}`)
 }
 
-function decoded<Body>(codec: BodyCodec<Body>, bytes: Buffer, code: StratalogError['code'], what: string): Body {
+function decodeBody<Body>(codec: BodyCodec<Body>, bytes: Buffer, code: StratalogError['code'], what: string): Body {
   try {
     return codec.decode(bytes)
   } catch (cause) {

@@ -49,8 +49,11 @@ const ELECTION_DELAY_MS = 15
 
 export class PeerRouter implements PeerListener {
   readonly #options: PeerRouterOptions
-  readonly #up = new Map<number, PeerIdentity>()
-  /** Each defect is logged once, because a newer release may frequently send announcements of an unknown kind. */
+  readonly #reachablePeers = new Map<number, PeerIdentity>()
+  /**
+   * The reasons for ignoring announcements that were already logged. Each is logged once, because a newer release may
+   * frequently send announcements of an unknown kind.
+   */
   readonly #loggedDefects = new Set<string>()
 
   constructor(options: PeerRouterOptions) {
@@ -58,19 +61,19 @@ export class PeerRouter implements PeerListener {
   }
 
   /** Whether a broker is reachable and its current run has the id `run`; see {@link PeerIdentity.runs}. */
-  isUpAs(brokerId: number, run: string): boolean {
-    const peer = this.#up.get(brokerId)
+  isUpWithRun(brokerId: number, run: string): boolean {
+    const peer = this.#reachablePeers.get(brokerId)
     return peer?.runs.at(-1) === run
   }
 
   /** The highest feature level that a broker knows; null when it cannot be reached. */
   featureLevelMaxOf(brokerId: number): number | null {
-    return this.#up.get(brokerId)?.featureLevelMax ?? null
+    return this.#reachablePeers.get(brokerId)?.featureLevelMax ?? null
   }
 
   /** The founding id that a broker presented when it connected; null if it had none or cannot be reached. */
   foundingIdOf(brokerId: number): string | null {
-    return this.#up.get(brokerId)?.foundingId ?? null
+    return this.#reachablePeers.get(brokerId)?.foundingId ?? null
   }
 
   mayReplicate(peer: PeerIdentity): boolean {
@@ -105,8 +108,8 @@ export class PeerRouter implements PeerListener {
 
   onPeerUp(peer: PeerIdentity): void {
     const { groups, onUp, onChange, logger } = this.#options
-    this.#up.set(peer.brokerId, peer)
-    this.#options.listeners?.learn(peer)
+    this.#reachablePeers.set(peer.brokerId, peer)
+    this.#options.listeners?.update(peer)
     logger.info({ peer: peer.brokerId, version: peer.version }, 'a broker can be reached')
     groups.peerUp(peer.brokerId)
     onUp(peer.brokerId)
@@ -123,7 +126,7 @@ export class PeerRouter implements PeerListener {
 
   onPeerDown(brokerId: number): void {
     const { groups, ticks, onChange, logger } = this.#options
-    this.#up.delete(brokerId)
+    this.#reachablePeers.delete(brokerId)
     logger.warn({ peer: brokerId }, 'a broker cannot be reached')
     groups.peerLost(brokerId)
     ticks.tickWithin(ELECTION_DELAY_MS)

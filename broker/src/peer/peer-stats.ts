@@ -8,7 +8,7 @@ export class PeerStats {
   framesIgnored = 0
   bytesSent = 0
   bytesReceived = 0
-  /** Counts Raft messages only, as do the other message counters. */
+  /** This and the following counters count Raft messages only. */
   messagesSent = 0
   messagesReceived = 0
   /** Messages dropped because there was no connection or its queue was full; see PeerListener.onSendFailed. */

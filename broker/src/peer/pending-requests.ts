@@ -33,7 +33,7 @@ export class PendingRequests {
    * @param peerName names the other broker in the timeout error.
    */
   begin(peerName: string, kind: string, timeoutMs: number, send: (id: number) => void): Promise<Buffer> {
-    const id = this.#freeId()
+    const id = this.#nextUnusedId()
     return new Promise((resolve, reject) => {
       const cancelTimer = this.#clock.schedule(timeoutMs, () => this.settle(id, timedOut(peerName, kind, timeoutMs)))
       this.#pending.set(id, { resolve, reject, cancelTimer })
@@ -61,7 +61,7 @@ export class PendingRequests {
     this.#pending.clear()
   }
 
-  #freeId(): number {
+  #nextUnusedId(): number {
     do this.#lastId = (this.#lastId + 1) % ID_END
     while (this.#pending.has(this.#lastId))
     return this.#lastId

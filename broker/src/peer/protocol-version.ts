@@ -38,7 +38,7 @@ export interface VersionedBroker {
  * Explains why two brokers without a common version cannot connect, and which of them to upgrade first. The text has no
  * final period.
  */
-export function noCommonVersion(one: VersionedBroker, other: VersionedBroker): string {
+export function describeVersionMismatch(one: VersionedBroker, other: VersionedBroker): string {
   const [older, newer] = one.versions.highest < other.versions.highest ? [one, other] : [other, one]
   const needed = newer.versions.lowest
   return (

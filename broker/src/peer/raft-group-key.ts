@@ -12,7 +12,7 @@ const TOPIC_ID_END = PREFIX.length + 2 * TOPIC_ID_BYTES
 /** Partitions are int32 >= 0. */
 const PARTITION_MAX = 0x7fff_ffff
 
-/** `topicId` is omitted if it equals that of the previous message. */
+/** The fields of a message that identify its group. `topicId` is omitted if the previous message has the same one. */
 export interface GroupFields {
   topicId?: Uint8Array | null
   partition?: number | null
@@ -23,7 +23,7 @@ export class GroupKeyWriter {
   #topicId = ''
 
   /**
-   * Sets the fields.
+   * Writes the group's topic id and partition into `fields`.
    * @param group a key from `groupKey`; anything else violates an invariant.
    */
   write(group: GroupId, fields: GroupFields): void {

@@ -15,8 +15,8 @@ export function unreachable(
 
 /** The connection closed before the response arrived: the request may have taken effect. */
 export class ResponseLostError extends StratalogError {
-  constructor(peerName: string, refusal: Rejection, address: PeerAddress | null) {
-    const { code, message, metadata } = unreachable(peerName, refusal, address)
+  constructor(peerName: string, rejection: Rejection, address: PeerAddress | null) {
+    const { code, message, metadata } = unreachable(peerName, rejection, address)
     super(code, message, { metadata })
   }
 }

@@ -23,7 +23,7 @@ class FakeReplica implements CommittedReplica {
   constructor(topic: string, file: CommittedOffsetsFile) {
     this.topic = topic
     this.#file = file
-    file.advanced(this)
+    file.onReplicaAdvanced(this)
   }
 
   committedBounds(): { readonly logStartOffset: number } {
@@ -32,7 +32,7 @@ class FakeReplica implements CommittedReplica {
 
   moveTo(decidedEnd: number, logStartOffset = this.logStartOffset): void {
     Object.assign(this, { decidedEnd, logStartOffset })
-    this.#file.advanced(this)
+    this.#file.onReplicaAdvanced(this)
   }
 }
 
@@ -99,7 +99,7 @@ test('a stop writes all lines, and the next start keeps those of replicas that a
   const [a, b] = [new FakeReplica('a', file), new FakeReplica('b', file)]
   a.moveTo(3)
   b.moveTo(4)
-  file.closed(a)
+  file.onReplicaClosed(a)
   await file.stop()
   await fileSystem.makeDirectory('/data/topics/a-0')
   const again = await bench(fileSystem)
@@ -113,13 +113,13 @@ test('the line of a removed replica is deleted, also if it had just advanced', a
   const a = new FakeReplica('a', file)
   await pass()
   a.moveTo(5)
-  file.removed('a', new Set([0]))
+  file.onReplicasRemoved('a', new Set([0]))
   await pass()
   assert.deepEqual(read(fileSystem), [])
   new FakeReplica('b', file)
   await pass()
   assert.deepEqual(read(fileSystem), [line('b', 0)])
-  file.removed('b', new Set([0]))
+  file.onReplicasRemoved('b', new Set([0]))
   await pass()
   assert.deepEqual(read(fileSystem), [], 'also when no other replica advances')
 })

@@ -35,12 +35,12 @@ export const COMMITTED_OFFSETS_INTERVAL_MS = 1000
 
 export class CommittedOffsetsFile {
   readonly #options: CommittedOffsetsFileOptions
-  /** By `<topic>-<partition>`. */
+  /** The lines of the file, one per replica, by `<topic>-<partition>`. */
   readonly #lines = new Map<string, string>()
   /** Replicas that have advanced since their line was written. */
   #advanced = new Set<CommittedReplica>()
   #hasChanged = false
-  #cancel: (() => void) | null = null
+  #cancelTimer: (() => void) | null = null
   #writing: Promise<void> = Promise.resolve()
   #isStopped = false
 
@@ -65,19 +65,19 @@ export class CommittedOffsetsFile {
   }
 
   /** Call when the replica was opened, or its committed end or log start has moved. Cheap. */
-  advanced(replica: CommittedReplica): void {
+  onReplicaAdvanced(replica: CommittedReplica): void {
     if (this.#isStopped) return
     this.#advanced.add(replica)
     this.#schedule()
   }
 
-  closed(replica: CommittedReplica): void {
+  onReplicaClosed(replica: CommittedReplica): void {
     this.#advanced.delete(replica)
     this.#updateLine(replica)
   }
 
-  /** Called after {@link closed}, when the directories of these replicas are deleted. */
-  removed(topic: string, partitions: ReadonlySet<number>): void {
+  /** Called after {@link onReplicaClosed}, when the directories of these replicas are deleted. */
+  onReplicasRemoved(topic: string, partitions: ReadonlySet<number>): void {
     for (const replica of this.#advanced)
       if (replica.topic === topic && partitions.has(replica.partition)) this.#advanced.delete(replica)
     let hasLine = false
@@ -91,14 +91,14 @@ export class CommittedOffsetsFile {
   /** Writes the file a last time. Never rejects. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    this.#cancel?.()
+    this.#cancelTimer?.()
     await this.#writing
     await this.#write()
   }
 
   #schedule(): void {
     if (this.#isStopped) return
-    this.#cancel ??= this.#options.clock.schedule(COMMITTED_OFFSETS_INTERVAL_MS, () => this.#onTimer())
+    this.#cancelTimer ??= this.#options.clock.schedule(COMMITTED_OFFSETS_INTERVAL_MS, () => this.#onTimer())
   }
 
   get #path(): string {
@@ -106,7 +106,7 @@ export class CommittedOffsetsFile {
   }
 
   #onTimer(): void {
-    this.#cancel = null
+    this.#cancelTimer = null
     this.#writing = this.#writing.then(() => this.#write())
   }
 

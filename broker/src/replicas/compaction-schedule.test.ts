@@ -18,7 +18,7 @@ function candidate(
     dirtyRatio: 0.6,
     overdueMs: null,
     isWorthwhile: true,
-    hasDueTombstones: false,
+    hasExpiredTombstones: false,
     deleteRetentionMs: 86_400_000,
     ...options,
   }
@@ -26,7 +26,7 @@ function candidate(
 
 test('the replica with the greatest dirty ratio comes first, one with only tombstones last', () => {
   const schedule = new CompactionSchedule<Replica>(100)
-  const tombstones = candidate(A, { isWorthwhile: false, dirtyRatio: 0.4, hasDueTombstones: true })
+  const tombstones = candidate(A, { isWorthwhile: false, dirtyRatio: 0.4, hasExpiredTombstones: true })
   assert.equal(schedule.next([candidate(A), candidate(B, { dirtyRatio: 0.9 })], 0), B)
   assert.equal(schedule.next([tombstones, candidate(B, { dirtyRatio: 0 })], 0), B)
   assert.equal(schedule.next([tombstones, candidate(B, { isWorthwhile: false })], 0), A)
@@ -36,28 +36,28 @@ test('the replica with the greatest dirty ratio comes first, one with only tombs
 
 test('after each failure a replica waits longer, up to a limit', () => {
   const schedule = new CompactionSchedule<Replica>(100)
-  schedule.failed(candidate(A), 0)
+  schedule.recordFailure(candidate(A), 0)
   assert.equal(schedule.next([candidate(A)], 99), null)
   assert.equal(schedule.next([candidate(A), candidate(B, { dirtyRatio: 0.1 })], 99), B)
   assert.equal(schedule.next([candidate(A)], 100), A)
-  schedule.failed(candidate(A), 100)
+  schedule.recordFailure(candidate(A), 100)
   assert.equal(schedule.next([candidate(A)], 299), null)
   assert.equal(schedule.next([candidate(A)], 300), A)
-  for (let count = 0; count < 40; count++) schedule.failed(candidate(A), 300)
+  for (let count = 0; count < 40; count++) schedule.recordFailure(candidate(A), 300)
   assert.equal(schedule.next([candidate(A)], 600_299), null)
   assert.equal(schedule.next([candidate(A)], 600_300), A)
-  schedule.ended(candidate(A), 600_300)
+  schedule.recordSuccess(candidate(A), 600_300)
   assert.equal(schedule.next([candidate(A)], 600_300), A)
 })
 
 test('tombstones that could not be removed are tried again after a pause', () => {
   const schedule = new CompactionSchedule<Replica>(100)
-  const due = candidate(A, { isWorthwhile: false, hasDueTombstones: true, deleteRetentionMs: 5000 })
-  schedule.ended(due, 0)
+  const due = candidate(A, { isWorthwhile: false, hasExpiredTombstones: true, deleteRetentionMs: 5000 })
+  schedule.recordSuccess(due, 0)
   assert.equal(schedule.next([due], 4999), null)
   assert.equal(schedule.next([due], 5000), A)
   const long = { ...due, deleteRetentionMs: 1e12 }
-  schedule.ended(long, 5000)
+  schedule.recordSuccess(long, 5000)
   assert.equal(schedule.next([long], 5000 + 3_599_999), null)
   assert.equal(schedule.next([long], 5000 + 3_600_000), A)
 })

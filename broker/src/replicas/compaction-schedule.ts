@@ -1,6 +1,6 @@
 /**
  * Chooses the replica to compact next: the most overdue one, else the one with the highest dirty ratio, else one with
- * expired tombstones. Pure.
+ * expired tombstones. No I/O.
  *
  * After a failure, a replica backs off exponentially. After a successful round, a replica is not chosen for its
  * tombstones alone for a while, because the round may have been unable to remove them.
@@ -11,11 +11,11 @@ export interface CompactionCandidate<Replica extends object> {
   readonly replica: Replica
   /** Fraction of the compactable bytes that are dirty, 0 to 1. */
   readonly dirtyRatio: number
-  /** See CompactionPlan. */
+  /** How long ago `max.compaction.lag.ms` was exceeded; null if it was not. */
   readonly overdueMs: number | null
   /** The dirty part is large enough, or overdue. */
   readonly isWorthwhile: boolean
-  readonly hasDueTombstones: boolean
+  readonly hasExpiredTombstones: boolean
   readonly deleteRetentionMs: number
 }
 
@@ -39,25 +39,25 @@ export class CompactionSchedule<Replica extends object> {
     this.#backoffMs = backoffMs
   }
 
-  /** Null if nothing is due. O(n). */
+  /** Returns the replica to compact next, or null if none is due. O(n). */
   next(candidates: Iterable<CompactionCandidate<Replica>>, nowMs: number): Replica | null {
     let best: CompactionCandidate<Replica> | null = null
     for (const candidate of candidates) {
       const state = this.#states.get(candidate.replica)
       if (state !== undefined && nowMs < state.notBeforeMs) continue
-      const mayDropTombstones = candidate.hasDueTombstones && nowMs >= (state?.tombstonesNotBeforeMs ?? 0)
+      const mayDropTombstones = candidate.hasExpiredTombstones && nowMs >= (state?.tombstonesNotBeforeMs ?? 0)
       if (!candidate.isWorthwhile && !mayDropTombstones) continue
       if (best === null || rankOf(candidate) > rankOf(best)) best = candidate
     }
     return best?.replica ?? null
   }
 
-  ended({ replica, deleteRetentionMs }: CompactionCandidate<Replica>, nowMs: number): void {
+  recordSuccess({ replica, deleteRetentionMs }: CompactionCandidate<Replica>, nowMs: number): void {
     const pauseMs = Math.max(current(this.#backoffMs), Math.min(deleteRetentionMs, TOMBSTONE_PAUSE_MS_MAX))
     this.#states.set(replica, { failureCount: 0, notBeforeMs: 0, tombstonesNotBeforeMs: nowMs + pauseMs })
   }
 
-  failed({ replica }: CompactionCandidate<Replica>, nowMs: number): void {
+  recordFailure({ replica }: CompactionCandidate<Replica>, nowMs: number): void {
     const failureCount = (this.#states.get(replica)?.failureCount ?? 0) + 1
     const delayMs = Math.min(BACKOFF_MS_MAX, current(this.#backoffMs) * 2 ** (failureCount - 1))
     const notBeforeMs = nowMs + delayMs

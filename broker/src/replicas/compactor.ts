@@ -32,10 +32,10 @@ export interface CompactorOptions {
   /** Size limit of the key map. */
   readonly mapBytesMax: Live<number>
   /** Whether the disk has space for another file. */
-  readonly hasRoom: () => boolean
+  readonly hasDiskSpace: () => boolean
   /** Queries the leader for the offset below which all replicas have the log on disk; 0 if it does not respond. */
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
-  /** See FinishedEnd. */
+  /** Returns the offset, at most `wantedEnd`, below which all queue jobs are finished; 0 if that is unknown. */
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
   /** Whether all brokers understand merged batches. */
   readonly mergesEmpty: () => boolean
@@ -48,9 +48,9 @@ export class Compactor {
   readonly #options: CompactorOptions
   readonly #schedule: CompactionSchedule<CompactedPartition>
   #current: CompactedPartition | null = null
-  #cancel: (() => void) | null = null
+  #cancelTimer: (() => void) | null = null
   #running: Promise<void> = Promise.resolve()
-  #stopped = false
+  #isStopped = false
 
   constructor(options: CompactorOptions) {
     this.#options = options
@@ -61,12 +61,12 @@ export class Compactor {
   /** Runs all due rounds. Never rejects. */
   async run(): Promise<void> {
     const { clock, backoffMs } = this.#options
-    let preparedAtMs = Number.NEGATIVE_INFINITY
-    while (!this.#stopped) {
-      // Prepare inside the loop, because busy partitions can keep it running indefinitely.
-      if (clock.monotonicMs() - preparedAtMs >= current(backoffMs)) {
+    let extendedAtMs = Number.NEGATIVE_INFINITY
+    while (!this.#isStopped) {
+      // Extend the ranges inside the loop, because busy partitions can keep it running indefinitely.
+      if (clock.monotonicMs() - extendedAtMs >= current(backoffMs)) {
         await this.#extendCompactableRanges()
-        preparedAtMs = clock.monotonicMs()
+        extendedAtMs = clock.monotonicMs()
       }
       const candidates = this.#candidates()
       const chosen = this.#schedule.next(candidates, clock.monotonicMs())
@@ -77,32 +77,33 @@ export class Compactor {
 
   /** Extends the part of each log that may be compacted. */
   async #extendCompactableRanges(): Promise<void> {
-    const { partitions, finishedEnd, hasRoom, logger } = this.#options
+    const { partitions, finishedEnd, hasDiskSpace, logger } = this.#options
     for (const replica of [...partitions()]) {
-      if (this.#stopped) return
+      if (this.#isStopped) return
       const { topic, partition, compaction } = replica
       try {
-        if (compaction.hasMaxLag && hasRoom()) await compaction.enforceMaxLag()
+        if (compaction.hasMaxLag && hasDiskSpace()) await compaction.enforceMaxLag()
       } catch (err) {
         if (err instanceof InvariantError) throw err
         if (!(err instanceof LogClosedError))
           logger.error({ topic, partition, err }, 'rolling a segment for compaction has failed')
       }
-      if (compaction.awaitsJobs) await compaction.refreshFinishedJobs((wantedEnd) => finishedEnd(replica, wantedEnd))
+      if (compaction.keepsUnfinishedJobs)
+        await compaction.refreshFinishedJobs((wantedEnd) => finishedEnd(replica, wantedEnd))
     }
   }
 
   /** Aborts the running round and waits for its end. */
   async stop(): Promise<void> {
-    this.#stopped = true
-    this.#cancel?.()
+    this.#isStopped = true
+    this.#cancelTimer?.()
     this.#current?.compaction.abort()
     await this.#running
   }
 
   #scheduleRun(): void {
-    if (this.#stopped) return
-    this.#cancel = this.#options.clock.schedule(current(this.#options.backoffMs), () => {
+    if (this.#isStopped) return
+    this.#cancelTimer = this.#options.clock.schedule(current(this.#options.backoffMs), () => {
       this.#running = this.run().then(() => this.#scheduleRun())
     })
   }
@@ -110,11 +111,18 @@ export class Compactor {
   #candidates(): Candidate[] {
     const candidates: Candidate[] = []
     for (const replica of this.#options.partitions()) {
-      const need = replica.compaction.need()
+      const need = replica.compaction.assess()
       if (need === null) continue
       const { plan, isWorthwhile, deleteRetentionMs } = need
-      const { dirtyRatio, overdueMs, hasDueTombstones } = plan
-      candidates.push({ replica, dirtyRatio, overdueMs, isWorthwhile, hasDueTombstones, deleteRetentionMs })
+      const { dirtyRatio, overdueMs, hasExpiredTombstones } = plan
+      candidates.push({
+        replica,
+        dirtyRatio,
+        overdueMs,
+        isWorthwhile,
+        hasExpiredTombstones,
+        deleteRetentionMs,
+      })
     }
     return candidates
   }
@@ -122,13 +130,13 @@ export class Compactor {
   async #compact(candidate: Candidate): Promise<void> {
     const { engine, clock, mapBytesMax, logger } = this.#options
     const mergesEmpty = this.#options.mergesEmpty()
-    const { replica, hasDueTombstones } = candidate
+    const { replica, hasExpiredTombstones } = candidate
     const { topic, partition } = replica
     this.#current = replica
     const startedMs = clock.monotonicMs()
     try {
-      const replicatedEnd = hasDueTombstones || mergesEmpty ? await this.#options.replicatedEnd(replica) : 0
-      for (let hasMore = true; hasMore && !this.#stopped; ) {
+      const replicatedEnd = hasExpiredTombstones || mergesEmpty ? await this.#options.replicatedEnd(replica) : 0
+      for (let hasMore = true; hasMore && !this.#isStopped; ) {
         const report = await replica.compaction.compact({
           engine,
           mapBytesMax: current(mapBytesMax),
@@ -140,10 +148,10 @@ export class Compactor {
         const tookMs = Math.round(clock.monotonicMs() - startedMs)
         if (report.replacedCount > 0) logger.info({ topic, partition, ...report, tookMs }, 'compacted')
       }
-      this.#schedule.ended(candidate, clock.monotonicMs())
+      this.#schedule.recordSuccess(candidate, clock.monotonicMs())
     } catch (err) {
       if (err instanceof InvariantError) throw err
-      this.#schedule.failed(candidate, clock.monotonicMs())
+      this.#schedule.recordFailure(candidate, clock.monotonicMs())
       const isExpected = err instanceof LogClosedError || err instanceof LogCompactionOvertakenError
       if (!isExpected) logger.error({ topic, partition, err }, 'compaction has failed')
     } finally {
@@ -153,9 +161,9 @@ export class Compactor {
 
   /** Waits until the limit allows more I/O. Errors: DISK_FULL, after which the round is retried later. */
   async #throttle({ topic, partition }: CompactedPartition, bytes: number): Promise<void> {
-    const { rate, clock, hasRoom } = this.#options
+    const { rate, clock, hasDiskSpace } = this.#options
     // The remaining space is reserved for the metadata log and the store.
-    if (!hasRoom())
+    if (!hasDiskSpace())
       throw new StratalogError('DISK_FULL', 'there is not enough disk space to compact', { topic, partition })
     rate.spend(bytes)
     const { delayMs } = rate

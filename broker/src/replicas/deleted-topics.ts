@@ -39,7 +39,7 @@ interface ReplicaName {
   readonly partition: number
 }
 
-/** The row, to be written in the batch that deletes the topic. */
+/** Returns the operation that stores the row, to be written in the batch that deletes the topic. */
 export function deletedTopicRow(deleted: DeletedTopic): StoreOperation {
   return { kind: 'put', key: PREFIX + deleted.topicId, value: Buffer.from(JSON.stringify(deleted)) }
 }
@@ -56,8 +56,8 @@ export async function loadDeletedTopics(store: KeyValueStore): Promise<DeletedTo
 export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUpContext): Promise<void> {
   const { topic, topicId, partitionCount } = deleted
   const { store, groupStates, fileSystem, topicsDirectory } = cleanUp
-  const written = directoriesByPartition(topic, await namesIn(fileSystem, topicsDirectory))
-  await runBounded(written, CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
+  const directoriesToRemove = directoriesByPartition(topic, await namesIn(fileSystem, topicsDirectory))
+  await runBounded(directoriesToRemove, CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
     removeDirectories({ topic, topicId, partition }, directories, cleanUp),
   )
   // This sync also covers directories that were removed before this call.
@@ -67,7 +67,7 @@ export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUpContex
   await store.batch([{ kind: 'delete', key: PREFIX + topicId }], { sync: true })
 }
 
-/** @param names the entries of the topics directory. */
+/** Groups the topic's directories by partition. `names` are the entries of the topics directory. */
 function directoriesByPartition(topic: string, names: readonly string[]): ReadonlyMap<number, readonly string[]> {
   const directories = new Map<number, string[]>()
   for (const name of names) {

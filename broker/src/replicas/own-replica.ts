@@ -1,4 +1,4 @@
-/** Determines a broker's own replica of a partition, and the initial members of its Raft group. Pure. */
+/** Determines a broker's own replica of a partition, and the initial members of its Raft group. */
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
 /** The newest replica that the broker has or will have; null if none. */
@@ -19,8 +19,8 @@ export function replicaOn(
  * list therefore includes an initial replica that has since been lost; the leader replaces that replica later.
  */
 export function initialVotersFor(own: ReplicaId, replicas: readonly ReplicaId[]): readonly ReplicaId[] | null {
-  const isFirst = replicas.every(({ generation }) => generation === 0)
-  const voters = isFirst ? replicas : replicas.map(({ brokerId }) => ({ brokerId, generation: 0 }))
+  const areAllOriginal = replicas.every(({ generation }) => generation === 0)
+  const voters = areAllOriginal ? replicas : replicas.map(({ brokerId }) => ({ brokerId, generation: 0 }))
   return voters.some(({ brokerId, generation }) => brokerId === own.brokerId && generation === own.generation)
     ? voters
     : null

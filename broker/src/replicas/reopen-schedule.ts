@@ -1,7 +1,7 @@
 /**
  * Schedules the reopening of failed replicas with exponential backoff, doubling from 1 s up to a minute. Jitter
  * shortens each delay by up to half, so that the replicas of one disk do not all reopen together. Ten minutes after the
- * last attempt, the delay is reset to 1 s. Pure.
+ * last attempt, the delay is reset to 1 s. No I/O.
  */
 
 const FIRST_DELAY_MS = 1000

@@ -59,15 +59,15 @@ export function cleanUpContext({ store, topicsDirectory, context }: ReplicaClean
 /** Runs a step and logs its failure; the next startup repeats a failed step. Only an InvariantError is rethrown. */
 export async function logOnFailure(
   logger: EventLog,
-  about: { readonly topic: string },
-  failure: string,
+  subject: { readonly topic: string },
+  failureMessage: string,
   step: () => Promise<void>,
 ): Promise<void> {
   try {
     await step()
   } catch (error) {
     if (error instanceof InvariantError) throw error
-    logger.warn({ topic: about.topic, err: error }, failure)
+    logger.warn({ topic: subject.topic, err: error }, failureMessage)
   }
 }
 
@@ -79,13 +79,13 @@ async function removeUnassigned(
   const { brokerId, groupStates } = options.context
   const stored = new Set(groupStates.keys())
   for (const { topic, topicId, partitionCount, partitions } of assignments) {
-    const held = new Set(
+    const assignedHere = new Set(
       partitions.flatMap(({ partition, replicas, target }) =>
         replicaOn(brokerId, replicas, target) ? [partition] : [],
       ),
     )
     for (let partition = 0; partition < partitionCount; partition++) {
-      if (held.has(partition) || !stored.has(raftGroupKey(topicId, partition))) continue
+      if (assignedHere.has(partition) || !stored.has(raftGroupKey(topicId, partition))) continue
       const name = { topic, topicId, partition }
       await logOnFailure(options.context.logger, name, NOT_REMOVED_WARNING, () =>
         cleanUpReplica(name, cleanUpContext(options)),

@@ -24,7 +24,7 @@ export interface ReplicaToOpen {
   readonly partitionAssignment: PartitionAssignment
   readonly topicIdBytes: Buffer
   /** The id of the replica on this broker. */
-  readonly own: ReplicaId
+  readonly localReplica: ReplicaId
   /** The state that the replica left when it failed; null if it has not failed. */
   readonly failed: FailedReplica | null
   /** Whether the partition directory exists; undefined if that has not been checked. */
@@ -33,16 +33,16 @@ export interface ReplicaToOpen {
 
 /** Opens the replica. A failure is logged and returned as a {@link ClosedReplica} instead of being thrown. */
 export async function openAssignedReplica(
-  { assignment, partitionAssignment, topicIdBytes, own, failed, hasDirectory }: ReplicaToOpen,
+  { assignment, partitionAssignment, topicIdBytes, localReplica, failed, hasDirectory }: ReplicaToOpen,
   topicsDirectory: string,
   sharedContext: PartitionContext,
 ): Promise<Partition | ClosedReplica> {
-  const { topic, topicId, config, usesReserve } = assignment
+  const { topic, topicId, config, usesDiskReserve } = assignment
   const { partition, replicas, target, isOnInitialBrokers } = partitionAssignment
-  const context = usesReserve === true ? forInternalTopic(sharedContext) : sharedContext
+  const context = usesDiskReserve === true ? forInternalTopic(sharedContext) : sharedContext
   const name = { topic, partition }
-  const { generation } = own
-  const initialVoters = isOnInitialBrokers ? initialVotersFor(own, replicas) : null
+  const { generation } = localReplica
+  const initialVoters = isOnInitialBrokers ? initialVotersFor(localReplica, replicas) : null
   const directory = partitionDirectory(topicsDirectory, topic, partition)
   try {
     const location = { directory, ...(hasDirectory !== undefined && { hasDirectory }) }
@@ -52,12 +52,12 @@ export async function openAssignedReplica(
     if (failed !== null) context.logger.info(name, 'a replica that had failed is open again')
     return opened
   } catch (error) {
-    const closed = openingError(error, name)
-    const isTransient = closed.code === 'STORAGE_ERROR' && !isStratalogError(error)
-    context.logger.error({ ...name, err: error, hint: closed.hint }, 'the partition could not be opened')
+    const openError = openingError(error, name)
+    const isTransient = openError.code === 'STORAGE_ERROR' && !isStratalogError(error)
+    context.logger.error({ ...name, err: error, hint: openError.hint }, 'the partition could not be opened')
     const isOnlyReplica = replicas.length === 1 && target === null
-    const notLeader = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { ...name, cause: closed })
-    return { error: closed, clientError: isOnlyReplica ? closed : notLeader, isTransient }
+    const notLeader = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { ...name, cause: openError })
+    return { error: openError, clientError: isOnlyReplica ? openError : notLeader, isTransient }
   }
 }
 

@@ -48,7 +48,7 @@ const OPENING_UNWRITTEN_COUNT_MAX = 50
 const UNWRITTEN_AT_START_MAX = 1000
 
 /** Minimum number of new replicas for which one directory listing is used instead of checking each directory. */
-const LISTED_COUNT_MIN = 50
+const LIST_DIRECTORY_THRESHOLD = 50
 
 const NOT_CLOSED_WARNING = 'the partition was not closed cleanly'
 
@@ -97,7 +97,10 @@ export class ReplicaRegistry {
 
   constructor(options: ReplicaRegistryOptions) {
     const { context, committedOffsets } = options
-    this.#options = { ...options, context: { ...context, onAdvance: (replica) => committedOffsets?.advanced(replica) } }
+    this.#options = {
+      ...options,
+      context: { ...context, onAdvance: (replica) => committedOffsets?.onReplicaAdvanced(replica) },
+    }
     this.#reopenings = new ReopenSchedule(options.context.random)
   }
 
@@ -153,7 +156,7 @@ export class ReplicaRegistry {
   /**
    * Finishes interrupted deletions, opens the replicas, and reports directories of unknown topics. Later changes wait
    * for it.
-   * Errors: those of the store.
+   * Rejects if the store fails.
    * @returns the ids of topics whose unwritten replicas were deferred because there are too many; {@link converge}
    * opens them.
    */
@@ -188,13 +191,13 @@ export class ReplicaRegistry {
     })
     const open = [...entry.replicasByPartition.values()].filter((replica) => replica instanceof Partition)
     await Promise.all(
-      open.map((partition) => this.#attempt(deleted, NOT_REMOVED_WARNING, () => partition.stop(reason))),
+      open.map((partition) => this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => partition.stop(reason))),
     )
     await runBounded(open, OPENING_COUNT_MAX, (partition) =>
-      this.#attempt(deleted, NOT_REMOVED_WARNING, () => partition.delete(reason)),
+      this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => partition.delete(reason)),
     )
-    this.#options.committedOffsets?.removed(deleted.topic, new Set(entry.replicasByPartition.keys()))
-    await this.#attempt(deleted, NOT_REMOVED_WARNING, () => cleanUpTopic(deleted, cleanUpContext(this.#options)))
+    this.#options.committedOffsets?.onReplicasRemoved(deleted.topic, new Set(entry.replicasByPartition.keys()))
+    await this.#logOnFailure(deleted, NOT_REMOVED_WARNING, () => cleanUpTopic(deleted, cleanUpContext(this.#options)))
   }
 
   /**
@@ -206,7 +209,7 @@ export class ReplicaRegistry {
   }
 
   /** Resolves when all requested changes of the topic are done, or have failed. */
-  settled(topic: string): Promise<void> {
+  whenIdle(topic: string): Promise<void> {
     return this.#changes.settled(topic)
   }
 
@@ -240,9 +243,9 @@ export class ReplicaRegistry {
     this.#listeners.notify()
     const reason = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })
     const name = { topic, topicId, partition }
-    if (replica instanceof Partition) await this.#attempt(name, NOT_REMOVED_WARNING, () => replica.delete(reason))
-    this.#options.committedOffsets?.removed(topic, new Set([partition]))
-    await this.#attempt(name, NOT_REMOVED_WARNING, () => cleanUpReplica(name, cleanUpContext(this.#options)))
+    if (replica instanceof Partition) await this.#logOnFailure(name, NOT_REMOVED_WARNING, () => replica.delete(reason))
+    this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
+    await this.#logOnFailure(name, NOT_REMOVED_WARNING, () => cleanUpReplica(name, cleanUpContext(this.#options)))
   }
 
   /** Closes an abandoned replica and opens the next generation. */
@@ -256,9 +259,9 @@ export class ReplicaRegistry {
     entry.failed.delete(partition)
     this.#listeners.notify()
     if (replica instanceof Partition) {
-      await this.#attempt({ topic }, 'an abandoned replica was not closed cleanly', () => replica.close(reason))
+      await this.#logOnFailure({ topic }, 'an abandoned replica was not closed cleanly', () => replica.close(reason))
     }
-    this.#options.committedOffsets?.removed(topic, new Set([partition]))
+    this.#options.committedOffsets?.onReplicasRemoved(topic, new Set([partition]))
     entry.replicasByPartition.delete(partition)
     await this.#openAll([assignment])
   }
@@ -271,7 +274,7 @@ export class ReplicaRegistry {
     const reason = new StratalogError('SHUTTING_DOWN')
     return this.#changes.runExclusive(async () => {
       await Promise.all(
-        Array.from(this.all(), (each) => this.#attempt(each, NOT_CLOSED_WARNING, () => each.stop(reason))),
+        Array.from(this.all(), (each) => this.#logOnFailure(each, NOT_CLOSED_WARNING, () => each.stop(reason))),
       )
     })
   }
@@ -281,8 +284,8 @@ export class ReplicaRegistry {
     const reason = new StratalogError('SHUTTING_DOWN')
     return this.#changes.runExclusive(async () => {
       await runBounded([...this.all()], OPENING_COUNT_MAX, async (partition) => {
-        await this.#attempt(partition, NOT_CLOSED_WARNING, () => partition.close(reason))
-        this.#options.committedOffsets?.closed(partition)
+        await this.#logOnFailure(partition, NOT_CLOSED_WARNING, () => partition.close(reason))
+        this.#options.committedOffsets?.onReplicaClosed(partition)
       })
       this.#topics.clear()
       this.#listeners.notify()
@@ -293,14 +296,14 @@ export class ReplicaRegistry {
    * Tries to reopen replicas that failed with a disk error, during or after opening. Unflushed data is lost. Call it
    * every few seconds.
    */
-  async repair(): Promise<void> {
+  async reopenFailed(): Promise<void> {
     const affected = [...this.#topics].filter(([, { replicasByPartition }]) =>
       [...replicasByPartition.values()].some(canBeReopened),
     )
-    await Promise.all(affected.map(([topic]) => this.#changes.run(topic, () => this.#repair(topic))))
+    await Promise.all(affected.map(([topic]) => this.#changes.run(topic, () => this.#reopenFailed(topic))))
   }
 
-  async #repair(topic: string): Promise<void> {
+  async #reopenFailed(topic: string): Promise<void> {
     const entry = this.#topics.get(topic)
     if (entry === undefined) return
     const nowMs = this.#options.context.ticks.clock.monotonicMs()
@@ -328,34 +331,34 @@ export class ReplicaRegistry {
     entry.failed.set(partition, failed)
     entry.replicasByPartition.set(partition, { error, clientError: error, isTransient: true })
     this.#listeners.notify()
-    await this.#attempt({ topic }, 'a failed replica was not closed cleanly', () => replica.close(error))
-    this.#options.committedOffsets?.closed(replica)
+    await this.#logOnFailure({ topic }, 'a failed replica was not closed cleanly', () => replica.close(error))
+    this.#options.committedOffsets?.onReplicaClosed(replica)
   }
 
   /**
-   * Opens missing replicas. If more than `newCountMax` were never written, skips all of those and returns the ids of
-   * their topics.
+   * Opens missing replicas. If more than `unwrittenCountMax` were never written, skips all of those and returns the ids
+   * of their topics.
    */
   async #openAll(
     assignments: readonly TopicAssignment[],
-    newCountMax: number = Number.POSITIVE_INFINITY,
+    unwrittenCountMax: number = Number.POSITIVE_INFINITY,
   ): Promise<ReadonlySet<string>> {
-    const due = assignments.flatMap((assignment) => {
+    const pending = assignments.flatMap((assignment) => {
       const entry = this.#entryOf(assignment)
       return assignment.partitions
         .filter(({ partition }) => !entry.replicasByPartition.has(partition))
         .map((partitionAssignment) => ({ assignment, entry, partitionAssignment }))
     })
-    const unwritten = new Set(due.filter((replica) => this.#isUnwritten(replica)))
-    const written = due.filter((replica) => !unwritten.has(replica))
+    const unwritten = new Set(pending.filter((replica) => this.#isUnwritten(replica)))
+    const written = pending.filter((replica) => !unwritten.has(replica))
     const deferredTopicIds = new Set(
-      unwritten.size > newCountMax ? [...unwritten].map(({ assignment }) => assignment.topicId) : [],
+      unwritten.size > unwrittenCountMax ? [...unwritten].map(({ assignment }) => assignment.topicId) : [],
     )
     if (deferredTopicIds.size > 0) unwritten.clear()
     const { topicsDirectory, context } = this.#options
     // One directory listing costs as much as a few dozen individual checks.
     const directories =
-      unwritten.size < LISTED_COUNT_MIN ? null : new Set(await namesIn(context.fileSystem, topicsDirectory))
+      unwritten.size < LIST_DIRECTORY_THRESHOLD ? null : new Set(await namesIn(context.fileSystem, topicsDirectory))
     const unopened = [...unwritten]
     while (unopened.length > 0) {
       const chunk = unopened.splice(0, OPENING_UNWRITTEN_COUNT_MAX)
@@ -381,20 +384,20 @@ export class ReplicaRegistry {
   }
 
   /** @param directories all partition directories; null if unknown. */
-  async #openPending(due: PendingReplica, directories: ReadonlySet<string> | null = null): Promise<void> {
-    const { assignment, entry, partitionAssignment } = due
+  async #openPending(pending: PendingReplica, directories: ReadonlySet<string> | null = null): Promise<void> {
+    const { assignment, entry, partitionAssignment } = pending
     const { partition } = partitionAssignment
     const { topicsDirectory, context } = this.#options
-    const own = replicaOn(context.brokerId, partitionAssignment.replicas, partitionAssignment.target)
-    if (own === null) return
-    entry.generations.set(partition, own.generation)
+    const localReplica = replicaOn(context.brokerId, partitionAssignment.replicas, partitionAssignment.target)
+    if (localReplica === null) return
+    entry.generations.set(partition, localReplica.generation)
     const hasDirectory = directories?.has(topicPartitionKey(assignment.topic, partition))
     const failed = entry.failed.get(partition) ?? null
     const toOpen = {
       assignment,
-      partitionAssignment: partitionAssignment,
+      partitionAssignment,
       topicIdBytes: entry.topicId,
-      own,
+      localReplica,
       failed,
       hasDirectory,
     }
@@ -402,7 +405,7 @@ export class ReplicaRegistry {
     entry.replicasByPartition.set(partition, replica)
     if (!(replica instanceof Partition)) return
     entry.failed.delete(partition)
-    this.#options.committedOffsets?.advanced(replica)
+    this.#options.committedOffsets?.onReplicaAdvanced(replica)
   }
 
   #entryOf(assignment: TopicAssignment): TopicEntry {
@@ -423,8 +426,8 @@ export class ReplicaRegistry {
     return entry
   }
 
-  #attempt(about: { readonly topic: string }, failure: string, step: () => Promise<void>): Promise<void> {
-    return logOnFailure(this.#options.context.logger, about, failure, step)
+  #logOnFailure(subject: { readonly topic: string }, failureMessage: string, step: () => Promise<void>): Promise<void> {
+    return logOnFailure(this.#options.context.logger, subject, failureMessage, step)
   }
 }
 

@@ -8,7 +8,7 @@ export class RetentionLoop {
   readonly #finishedEnd: (partition: Partition, wantedEnd: number) => Promise<number>
   readonly #cancel: () => void
   #running: Promise<void> | null = null
-  #stopped = false
+  #isStopped = false
 
   /**
    * @param intervalMs the time between the starts of two runs; a longer run delays the next.
@@ -37,7 +37,7 @@ export class RetentionLoop {
 
   async run(): Promise<void> {
     for (const partition of [...this.#partitions()]) {
-      if (this.#stopped) return
+      if (this.#isStopped) return
       await partition.enforceRetention(
         () => this.#leaderStart(partition),
         (wantedEnd) => this.#finishedEnd(partition, wantedEnd),
@@ -45,9 +45,9 @@ export class RetentionLoop {
     }
   }
 
-  /** Waits for the current run. */
+  /** Stops the timer and waits for the current run to end. */
   async stop(): Promise<void> {
-    this.#stopped = true
+    this.#isStopped = true
     this.#cancel()
     await this.#running
   }

@@ -1,6 +1,6 @@
 /**
  * Chooses the replica to scrub next: the least recently checked one, once its interval has passed. Replicas that this
- * process has not checked come first; opening an empty replica counts as a check. Pure.
+ * process has not checked come first; opening an empty replica counts as a check. No I/O.
  */
 
 import { current, type Live } from '../runtime/live.ts'
@@ -13,14 +13,14 @@ const PLANNED_MAX = 1000
 export interface ScheduledReplica {
   readonly inspection: {
     /** When the replica was opened with an empty log, ms since 1970; null if it had batches. */
-    readonly openedEmptyMs: number | null
+    readonly openedEmptyAtMs: number | null
   }
 }
 
 export class ScrubSchedule<Replica extends ScheduledReplica> {
   readonly #intervalMs: Live<number>
-  /** End of the last check. */
-  readonly #endedMs = new WeakMap<Replica, number>()
+  /** When each replica's last check ended. */
+  readonly #checkEndedAtMs = new WeakMap<Replica, number>()
   /** The next replicas to check, in reverse order. */
   #planned: Replica[] = []
 
@@ -50,10 +50,10 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
   }
 
   #lastEndMs(replica: Replica): number {
-    return this.#endedMs.get(replica) ?? replica.inspection.openedEmptyMs ?? Number.NEGATIVE_INFINITY
+    return this.#checkEndedAtMs.get(replica) ?? replica.inspection.openedEmptyAtMs ?? Number.NEGATIVE_INFINITY
   }
 
-  ended(replica: Replica, nowMs: number): void {
-    this.#endedMs.set(replica, nowMs)
+  recordCheck(replica: Replica, nowMs: number): void {
+    this.#checkEndedAtMs.set(replica, nowMs)
   }
 }

@@ -9,7 +9,7 @@ import { Scrubber } from './scrubber.ts'
 
 /** A fake replica whose log takes a given number of buffer-sized chunks to check. */
 class PiecedReplica {
-  readonly inspection = { openedEmptyMs: null }
+  readonly inspection = { openedEmptyAtMs: null }
   stepCount = 0
   readonly #pieces: number
 
@@ -60,7 +60,7 @@ test('closed replicas are not checked any more, new ones are', async () => {
 
 test('a flipped bit in an unread replica is found, and only that replica is reported as lost', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
-  await set.elected()
+  await set.awaitLeader()
   for (let i = 0; i < 50; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 100 }))
   await set.runUntilCaughtUp()
   const host = set.host(3)

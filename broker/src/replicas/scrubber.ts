@@ -38,9 +38,9 @@ export class Scrubber {
   readonly #schedule: ScrubSchedule<ScrubbedReplica>
   #buffer: Buffer | null = null
   #currentCheck: { readonly replica: ScrubbedReplica; next: ScrubCursor | null } | null = null
-  #cancel: (() => void) | null = null
+  #cancelTimer: (() => void) | null = null
   #running: Promise<void> = Promise.resolve()
-  #stopped = false
+  #isStopped = false
 
   constructor(options: ScrubberOptions) {
     this.#options = options
@@ -48,10 +48,10 @@ export class Scrubber {
     this.#scheduleRun(this.#idleMs)
   }
 
-  /** Waits for the chunk in progress. */
+  /** Stops scrubbing and waits for the chunk in progress. */
   async stop(): Promise<void> {
-    this.#stopped = true
-    this.#cancel?.()
+    this.#isStopped = true
+    this.#cancelTimer?.()
     await this.#running
   }
 
@@ -60,8 +60,8 @@ export class Scrubber {
   }
 
   #scheduleRun(delayMs: number): void {
-    if (this.#stopped) return
-    this.#cancel = this.#options.clock.schedule(delayMs, () => {
+    if (this.#isStopped) return
+    this.#cancelTimer = this.#options.clock.schedule(delayMs, () => {
       this.#running = this.#run().then((pauseMs) => this.#scheduleRun(pauseMs))
     })
   }
@@ -72,7 +72,7 @@ export class Scrubber {
    */
   async #run(): Promise<number> {
     const { replicas, clock, rate, isOn = true } = this.#options
-    while (!this.#stopped && current(isOn)) {
+    while (!this.#isStopped && current(isOn)) {
       const { delayMs } = rate
       if (delayMs > 0) return delayMs
       if (this.#currentCheck === null) {
@@ -87,14 +87,14 @@ export class Scrubber {
     return this.#idleMs
   }
 
-  async #step(pass: { readonly replica: ScrubbedReplica; next: ScrubCursor | null }): Promise<void> {
+  async #step(check: { readonly replica: ScrubbedReplica; next: ScrubCursor | null }): Promise<void> {
     const { clock, rate } = this.#options
     this.#buffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES)
-    const { readBytes, next } = await pass.replica.scrub(pass.next, this.#buffer)
+    const { readBytes, next } = await check.replica.scrub(check.next, this.#buffer)
     rate.spend(readBytes === 0 ? 0 : Math.max(readBytes, CHUNK_COST_BYTES_MIN))
-    pass.next = next
+    check.next = next
     if (next !== null) return
-    this.#schedule.ended(pass.replica, clock.nowMs())
+    this.#schedule.recordCheck(check.replica, clock.nowMs())
     this.#currentCheck = null
   }
 }

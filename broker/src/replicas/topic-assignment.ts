@@ -9,7 +9,7 @@ export interface TopicAssignment {
   readonly topicId: string
   readonly config: PartitionConfig
   /** Whether the topic accepts records when the disk is nearly full; see disk-space.ts. Default false. */
-  readonly usesReserve?: boolean
+  readonly usesDiskReserve?: boolean
   /** The partition count of the whole topic. */
   readonly partitionCount: number
   /** Partitions without a replica on this broker are ignored. */

@@ -8,9 +8,9 @@ import { lowerBound } from '../log/lower-bound.ts'
 
 export const BOUNDARY_COUNT_MAX = 1024
 /** Limit on older batches that are cached after a lookup. */
-const LEARNED_COUNT_MAX = 64
+const LOOKED_UP_COUNT_MAX = 64
 
-interface LearnedBatch {
+interface LookedUpBatch {
   readonly base: number
   /** Exclusive. */
   readonly end: number
@@ -19,8 +19,8 @@ interface LearnedBatch {
 /** Invariant: ends ascend. */
 export class BatchBoundaries {
   #ends: number[] = []
-  #next = 0
-  #learned: LearnedBatch[] = []
+  #nextSlot = 0
+  #lookedUp: LookedUpBatch[] = []
 
   /**
    * Records an appended batch.
@@ -28,40 +28,40 @@ export class BatchBoundaries {
    */
   push(endOffset: number): void {
     if (this.#ends.length < BOUNDARY_COUNT_MAX) this.#ends.push(endOffset)
-    else this.#ends[this.#next] = endOffset
-    this.#next = (this.#next + 1) % BOUNDARY_COUNT_MAX
+    else this.#ends[this.#nextSlot] = endOffset
+    this.#nextSlot = (this.#nextSlot + 1) % BOUNDARY_COUNT_MAX
   }
 
   /** Records a batch [base, end) that was looked up in the log. */
-  learn(base: number, end: number): void {
-    if (this.#learned.length === LEARNED_COUNT_MAX) this.#learned.shift()
-    this.#learned.push({ base, end })
+  addLookedUp(base: number, end: number): void {
+    if (this.#lookedUp.length === LOOKED_UP_COUNT_MAX) this.#lookedUp.shift()
+    this.#lookedUp.push({ base, end })
   }
 
   /** Whether {@link atOrBelow} is exact for an `offset` below the log's end. */
   covers(offset: number): boolean {
     const oldest = this.#ends.length === 0 ? null : this.#at(0)
-    return (oldest !== null && oldest <= offset) || this.#learnedAt(offset) !== null
+    return (oldest !== null && oldest <= offset) || this.#lookedUpBaseAt(offset) !== null
   }
 
   /** The greatest cached boundary at or below `offset`; null if there is none. */
   atOrBelow(offset: number): number | null {
     const next = lowerBound(0, this.#ends.length, (index) => this.#at(index) <= offset)
-    const learned = this.#learnedAt(offset)
-    if (next === 0) return learned
-    return Math.max(this.#at(next - 1), learned ?? 0)
+    const lookedUpBase = this.#lookedUpBaseAt(offset)
+    if (next === 0) return lookedUpBase
+    return Math.max(this.#at(next - 1), lookedUpBase ?? 0)
   }
 
   truncateTo(endOffset: number): void {
     const kept = Array.from(this.#ends.keys(), (i) => this.#at(i)).filter((end) => end <= endOffset)
     this.#ends = kept
-    this.#next = kept.length % BOUNDARY_COUNT_MAX
-    this.#learned = this.#learned.filter(({ end }) => end <= endOffset)
+    this.#nextSlot = kept.length % BOUNDARY_COUNT_MAX
+    this.#lookedUp = this.#lookedUp.filter(({ end }) => end <= endOffset)
   }
 
-  #learnedAt(offset: number): number | null {
+  #lookedUpBaseAt(offset: number): number | null {
     let greatest: number | null = null
-    for (const { base, end } of this.#learned) {
+    for (const { base, end } of this.#lookedUp) {
       if (base <= offset && offset < end && base >= (greatest ?? 0)) greatest = base
     }
     return greatest
@@ -69,7 +69,7 @@ export class BatchBoundaries {
 
   /** @param index 0 is the oldest. */
   #at(index: number): number {
-    const oldest = this.#ends.length < BOUNDARY_COUNT_MAX ? 0 : this.#next
+    const oldest = this.#ends.length < BOUNDARY_COUNT_MAX ? 0 : this.#nextSlot
     return this.#ends[(oldest + index) % this.#ends.length]!
   }
 }

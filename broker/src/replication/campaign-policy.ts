@@ -15,7 +15,7 @@ import type { RaftGroupState } from './raft-group-state.ts'
 import type { RaftGroupContext } from './raft-group-types.ts'
 
 /** Ticks during which the preferred leader of a new group campaigns early. */
-const EARLY_TICKS = 10
+const EARLY_CAMPAIGN_TICKS = 10
 /** Ticks between two early campaigns. */
 const EARLY_INTERVAL_TICKS = 2
 
@@ -45,7 +45,7 @@ export class CampaignPolicy {
   start({ isNew, isRecovering }: RaftGroupState): boolean {
     const { groups, dormant } = this.#context
     const group = this.#group
-    if (isNew && group.isPreferred && this.#node.term === 0) this.#earlyTicksLeft = EARLY_TICKS
+    if (isNew && group.isPreferred && this.#node.term === 0) this.#earlyTicksLeft = EARLY_CAMPAIGN_TICKS
     const mayCampaign = !isNew && !isRecovering && !group.isSoleVoter
     const isDormant = mayCampaign && dormant?.add(group) === true
     this.#members.reportReachability(groups, mayCampaign && !isDormant)
@@ -57,7 +57,7 @@ export class CampaignPolicy {
   /** Whether the node may start an election now. If so, the group holds a slot of the ElectionLimiter. */
   tryAcquireSlot(): boolean {
     const { groups, elections } = this.#context
-    return this.#members.hasReachableMajority(groups) && elections.enter(this.#group)
+    return this.#members.hasReachableMajority(groups) && elections.tryAcquire(this.#group)
   }
 
   /**
@@ -72,7 +72,7 @@ export class CampaignPolicy {
    * Makes the group dormant if the broker defers elections and the loss of another broker has just woken this follower.
    * @returns whether the group became dormant.
    */
-  deferAfterLoss(wasQuiescent: boolean): boolean {
+  deferAfterPeerLoss(wasQuiescent: boolean): boolean {
     const isWokenFollower = wasQuiescent && !this.#node.quiescent && !this.#node.isLeader
     return isWokenFollower && this.#context.dormant?.add(this.#group) === true
   }

@@ -46,7 +46,7 @@ export class CatchUpCache {
     this.#pages = this.#pages.filter(({ entries }) => entries.length > 0)
   }
 
-  age(): void {
+  expireUnusedPages(): void {
     if (this.#pages.length === 0) return
     for (const page of this.#pages) page.ageTicks++
     this.#pages = this.#pages.filter(({ ageTicks }) => ageTicks <= PAGE_AGE_TICKS_MAX)

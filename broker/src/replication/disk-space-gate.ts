@@ -16,20 +16,20 @@ export interface ReplicaDiskSpace {
   /** True if no broker is low on disk space. */
   readonly isAmple: boolean
   /** Reserves space for bytes that this broker has accepted. */
-  spend(bytes: number): void
+  reserve(bytes: number): void
   /** Called when accepted bytes were written to the disk. */
-  written(bytes: number): void
+  onWritten(bytes: number): void
   /** Whether the broker accepts client records. */
   acceptsRecords(brokerId: number): boolean
   /** Whether the broker accepts replicated client records. */
   acceptsReplicatedRecords(brokerId: number): boolean
 }
 
-/** Reports that there is always space. Used by logs that may use the reserve: metadata and consumer groups. */
+/** Reports that there is always space. For logs that may use the disk reserve: metadata and consumer groups. */
 export const AMPLE_DISK_SPACE: ReplicaDiskSpace = {
   isAmple: true,
-  spend: () => undefined,
-  written: () => undefined,
+  reserve: () => undefined,
+  onWritten: () => undefined,
   acceptsRecords: () => true,
   acceptsReplicatedRecords: () => true,
 }
@@ -105,7 +105,7 @@ export class DiskSpaceGate {
     if (!hasSpaceFor(message, this.#diskSpace)) return false
     // The disk filled up between two measurements, so further entries would only queue in memory.
     if (this.#log.state.kind === 'disk-full' && carriesRecords(message)) return false
-    this.#diskSpace.spend(bytesIn(message))
+    this.#diskSpace.reserve(bytesIn(message))
     return true
   }
 

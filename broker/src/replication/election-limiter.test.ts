@@ -16,28 +16,31 @@ class Group implements Candidate {
 test('few groups hold elections at a time, and the next begin as soon as others are decided', () => {
   const limiter = new ElectionLimiter()
   const groups = Array.from({ length: 1000 }, () => new Group())
-  const standing = groups.filter((group) => limiter.enter(group))
+  const standing = groups.filter((group) => limiter.tryAcquire(group))
   assert.ok(standing.length > 0 && standing.length < groups.length)
   const waiting = groups.slice(standing.length)
   waiting[0]!.isNeeded = false
-  limiter.leave(waiting[1]!)
-  limiter.leave(standing[0]!)
+  limiter.release(waiting[1]!)
+  limiter.release(standing[0]!)
   assert.deepEqual(
     waiting.slice(0, 4).map(({ standsAgain }) => standsAgain),
     [0, 0, 1, 0],
     'a group that has a leader by now is passed over',
   )
-  assert.equal(limiter.enter(standing[1]!), false, 'a group that asks again makes room')
+  assert.equal(limiter.tryAcquire(standing[1]!), false, 'a group that asks again makes room')
   assert.deepEqual([waiting[3]!.standsAgain, waiting[4]!.standsAgain], [1, 0])
-  for (const group of groups) limiter.leave(group)
-  assert.ok(limiter.enter(standing[1]!) && limiter.enter(standing[1]!), 'below the limit a group may ask again')
+  for (const group of groups) limiter.release(group)
+  assert.ok(
+    limiter.tryAcquire(standing[1]!) && limiter.tryAcquire(standing[1]!),
+    'below the limit a group may ask again',
+  )
 })
 
 test('no group holds an election while votes cannot be stored', () => {
   const votes = { stalledBy: null as StoreError | null, onStall: () => () => undefined }
   const limiter = new ElectionLimiter(votes)
   votes.stalledBy = new StoreError('STORE_FAILED', 'the disk is full', { path: '', hint: '' })
-  assert.equal(limiter.enter(new Group()), false)
+  assert.equal(limiter.tryAcquire(new Group()), false)
   votes.stalledBy = null
-  assert.equal(limiter.enter(new Group()), true)
+  assert.equal(limiter.tryAcquire(new Group()), true)
 })

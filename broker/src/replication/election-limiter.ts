@@ -33,10 +33,10 @@ export class ElectionLimiter {
   }
 
   /**
-   * Whether the group may start an election. If so, it holds a slot until {@link leave}. When all slots are taken, a
+   * Whether the group may start an election. If so, it holds a slot until {@link release}. When all slots are taken, a
    * group that calls again after a failed election loses its slot and goes to the end of the queue.
    */
-  enter(group: Candidate): boolean {
+  tryAcquire(group: Candidate): boolean {
     if (this.#stall.stalledBy !== null) return false
     if (this.#candidates.size < ELECTION_COUNT_MAX) {
       this.#waiting.delete(group)
@@ -50,7 +50,7 @@ export class ElectionLimiter {
   }
 
   /** Frees the group's slot once its election is decided or abandoned. */
-  leave(group: Candidate): void {
+  release(group: Candidate): void {
     this.#waiting.delete(group)
     if (this.#candidates.delete(group)) this.#startWaitingElections()
   }

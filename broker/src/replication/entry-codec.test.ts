@@ -36,7 +36,7 @@ test('the batches of Raft entries are the same in log and messages, and decode t
     entries,
     commit: 0,
   }
-  const complete = made.complete(message)
+  const complete = made.withBatches(message)
   assert.ok(complete.type === 'append')
   assert.deepEqual(
     complete.entries.map(({ data }) => data),
@@ -61,7 +61,7 @@ test('a message whose entries all have batches is not copied', () => {
     entries,
     commit: 0,
   }
-  assert.equal(batches().complete(message), message)
+  assert.equal(batches().withBatches(message), message)
 })
 
 test('entriesDefect names what is wrong with a received entry', () => {

@@ -72,7 +72,7 @@ export class EntryBatches {
   }
 
   /** Returns the message with a batch attached to every entry. */
-  complete(message: Message<Buffer>): Message<Buffer> {
+  withBatches(message: Message<Buffer>): Message<Buffer> {
     if (message.type !== 'append' || message.entries.every(({ data }) => data !== null)) return message
     const entries = message.entries.map((entry) => (entry.data === null ? { ...entry, data: this.of(entry) } : entry))
     return { ...message, entries }
@@ -140,11 +140,11 @@ export function entriesIn(bytes: Buffer): Entry<Buffer>[] {
  * Returns the entries for a replica whose log ends at `from`. If `from` lies inside a batch that compaction has merged,
  * the first entry is replaced by the part of that batch from `from` on.
  */
-export function beginAt(from: Position, entries: Entry<Buffer>[]): Entry<Buffer>[] {
+export function entriesStartingAt(from: Position, entries: Entry<Buffer>[]): Entry<Buffer>[] {
   const first = entries[0]
   if (first === undefined || first.base >= from || first.data === null || !isSplittable(first.data, from))
     return entries
-  return [...entriesIn(restOf(first.data, from)), ...entries.slice(1)]
+  return [...entriesIn(remainderFrom(first.data, from)), ...entries.slice(1)]
 }
 
 /** Whether `position` lies inside an empty data batch without a producer id, which may be split there. */
@@ -153,19 +153,19 @@ export function isSplittable(batch: Buffer, position: Position): boolean {
   return recordCountOf(batch, 0) === 0 && !isControl(batch, 0) && producerIdOf(batch, 0) === null
 }
 
-function restOf(batch: Buffer, from: Position): Buffer {
-  const rest = encodeEmptyBatch(lastOffsetOf(batch, 0) + 1 - from, lacksTombstones(batch, 0))
-  stampBatch(rest, 0, endOffsetAt(from), leaderEpochOf(batch, 0))
-  return rest
+function remainderFrom(batch: Buffer, from: Position): Buffer {
+  const remainder = encodeEmptyBatch(lastOffsetOf(batch, 0) + 1 - from, lacksTombstones(batch, 0))
+  stampBatch(remainder, 0, endOffsetAt(from), leaderEpochOf(batch, 0))
+  return remainder
 }
 
 function wholeSizeAt(bytes: Buffer, position: number): number {
-  const leftBytes = bytes.length - position
-  if (leftBytes < RECORD_BATCH_OVERHEAD_BYTES)
-    throw new CorruptMessageError(`${leftBytes} bytes are not a batch`, position)
+  const remainingBytes = bytes.length - position
+  if (remainingBytes < RECORD_BATCH_OVERHEAD_BYTES)
+    throw new CorruptMessageError(`${remainingBytes} bytes are not a batch`, position)
   const sizeBytes = sizeOf(bytes, position)
-  if (sizeBytes >= RECORD_BATCH_OVERHEAD_BYTES && sizeBytes <= leftBytes) return sizeBytes
-  throw new CorruptMessageError(`a batch of ${sizeBytes} bytes where ${leftBytes} are left`, position)
+  if (sizeBytes >= RECORD_BATCH_OVERHEAD_BYTES && sizeBytes <= remainingBytes) return sizeBytes
+  throw new CorruptMessageError(`a batch of ${sizeBytes} bytes where ${remainingBytes} are left`, position)
 }
 
 function entryAt(bytes: Buffer, position: number, sizeBytes: number): Entry<Buffer> {

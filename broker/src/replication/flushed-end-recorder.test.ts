@@ -37,8 +37,8 @@ test('groups share a synced batch, rotate if there are very many, and cause no w
   assert.equal(clock.timerCount, 0)
   for (const group of groups) {
     group.flushedEnd = 7
-    marks.advanced(group)
-    marks.advanced(group)
+    marks.markAdvanced(group)
+    marks.markAdvanced(group)
   }
   await clock.advance(FLUSHED_END_INTERVAL_MS, turn)
   assert.equal(disk.syncCount, 1)
@@ -54,13 +54,13 @@ test('groups share a synced batch, rotate if there are very many, and cause no w
 test('a busy group is stored once a second, and a closed one is not', async () => {
   const { clock, disk, marks, groups } = await marked(2)
   for (let ms = 0; ms < 10_000; ms += 100) {
-    marks.advanced(groups[0]!)
+    marks.markAdvanced(groups[0]!)
     await clock.advance(100, turn)
   }
   assert.ok(disk.syncCount >= 9 && disk.syncCount <= 10, String(disk.syncCount))
   marks.stop()
   const before = disk.syncCount
-  marks.advanced(groups[1]!)
+  marks.markAdvanced(groups[1]!)
   marks.remove(groups[1]!)
   await clock.advance(10_000, turn)
   assert.equal(disk.syncCount, before)
@@ -73,7 +73,7 @@ test('nothing is stored while the store is stalled, and all afterwards', async (
   let count = 0
   const group = { storeFlushedEnd: () => void count++ }
   rows.stalledBy = new StoreError('STORE_FAILED', 'the disk is full', { path: '', hint: '' })
-  marks.advanced(group)
+  marks.markAdvanced(group)
   await clock.advance(60_000, turn)
   assert.equal(count, 0)
   assert.equal(clock.timerCount, 1)

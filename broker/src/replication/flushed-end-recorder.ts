@@ -2,8 +2,8 @@
  * Stores each log's flushed end about once per second, in rotation if very many logs are busy.
  *
  * After a power loss, recovery treats an invalid batch beyond the stored end as a torn write and truncates it. Below
- * the stored end it reports corruption. One flipped bit can therefore silently cost a replica at most the last second
- * of writes, or the last five seconds with 1,000 busy logs.
+ * the stored end it reports corruption. A flipped bit can therefore cause an undetected loss of at most the last second
+ * of a replica's writes, or the last five seconds with 1,000 busy logs.
  *
  * Idle groups cause neither writes nor timers. All groups share one synced write to the store, and nothing is queued
  * while the store is stalled.
@@ -27,7 +27,7 @@ export class FlushedEndRecorder {
   /** Groups whose flushed end has advanced since it was stored, longest waiting first. */
   readonly #advanced = new Set<RecordedGroup>()
   readonly #stall: WriteStall
-  #cancel: (() => void) | null = null
+  #cancelTimer: (() => void) | null = null
 
   /** @param stall the stall state of the store that holds the flushed ends. */
   constructor(clock: Pick<Clock, 'schedule'>, stall: WriteStall = NEVER_STALLED) {
@@ -35,7 +35,7 @@ export class FlushedEndRecorder {
     this.#stall = stall
   }
 
-  advanced(group: RecordedGroup): void {
+  markAdvanced(group: RecordedGroup): void {
     this.#advanced.add(group)
     this.#schedule()
   }
@@ -46,16 +46,16 @@ export class FlushedEndRecorder {
 
   stop(): void {
     this.#advanced.clear()
-    this.#cancel?.()
-    this.#cancel = null
+    this.#cancelTimer?.()
+    this.#cancelTimer = null
   }
 
   #schedule(): void {
-    this.#cancel ??= this.#clock.schedule(FLUSHED_END_INTERVAL_MS, () => this.#store())
+    this.#cancelTimer ??= this.#clock.schedule(FLUSHED_END_INTERVAL_MS, () => this.#store())
   }
 
   #store(): void {
-    this.#cancel = null
+    this.#cancelTimer = null
     if (this.#stall.stalledBy !== null) {
       this.#schedule()
       return

@@ -22,6 +22,7 @@ export class FollowerLag {
   }
 
   /**
+   * Records a commit position that the leader has reported.
    * @param ownCommit the follower's high watermark.
    * @param nowMs monotonic.
    */

@@ -40,7 +40,7 @@ export class GroupMembers {
     return this.others().filter((node) => brokerOfNode(node) === brokerId)
   }
 
-  /** Empty on followers. */
+  /** The state of every member, on the leader; empty on followers. */
   states(): ReplicaState[] {
     // This node's log may have been truncated since the threshold was recorded.
     const caughtUpFrom = Math.min(this.#liveness.caughtUpFrom, this.#node.endPosition)
@@ -83,8 +83,8 @@ export class GroupMembers {
   /** Whether this node can reach enough brokers to win an election. */
   hasReachableMajority(groups: RaftGroupTable): boolean {
     const isReachable = (node: NodeId): boolean => node === this.#node.id || groups.isUp(brokerOfNode(node))
-    const isMajority = (half: readonly NodeId[]): boolean =>
-      half.length === 0 || 2 * half.filter(isReachable).length > half.length
+    const isMajority = (voterSet: readonly NodeId[]): boolean =>
+      voterSet.length === 0 || 2 * voterSet.filter(isReachable).length > voterSet.length
     const { voters, votersOutgoing } = this.#node.confState
     return isMajority(voters) && isMajority(votersOutgoing)
   }
@@ -116,10 +116,10 @@ export class ReplicaLiveness {
    * The nodes that sent a message in this period. An array is used because most groups of a large cluster are idle, and
    * an empty Set takes 150 bytes.
    */
-  #heard: readonly NodeId[] = NONE
-  #heardBefore: readonly NodeId[] = NONE
-  #periodStart: Position
-  #periodStartBefore: Position
+  #senders: readonly NodeId[] = NONE
+  #previousSenders: readonly NodeId[] = NONE
+  #logEndAtPeriodStart: Position
+  #logEndAtPreviousPeriodStart: Position
 
   /**
    * @param periodTicks the length of a period.
@@ -127,34 +127,34 @@ export class ReplicaLiveness {
    */
   constructor(periodTicks: number, end: Position) {
     this.#periodTicks = periodTicks
-    this.#periodStart = end
-    this.#periodStartBefore = end
+    this.#logEndAtPeriodStart = end
+    this.#logEndAtPreviousPeriodStart = end
   }
 
   /** A log that matches the leader's up to here has caught up. */
   get caughtUpFrom(): Position {
-    return this.#periodStartBefore
+    return this.#logEndAtPreviousPeriodStart
   }
 
   heard(from: NodeId): void {
-    if (!this.#heard.includes(from)) this.#heard = this.#heard.concat(from)
+    if (!this.#senders.includes(from)) this.#senders = this.#senders.concat(from)
   }
 
-  lost(node: NodeId): void {
-    this.#heard = this.#heard.filter((heard) => heard !== node)
-    this.#heardBefore = this.#heardBefore.filter((heard) => heard !== node)
+  markLost(node: NodeId): void {
+    this.#senders = this.#senders.filter((heard) => heard !== node)
+    this.#previousSenders = this.#previousSenders.filter((heard) => heard !== node)
   }
 
   isLive(node: NodeId): boolean {
-    return this.#heard.includes(node) || this.#heardBefore.includes(node)
+    return this.#senders.includes(node) || this.#previousSenders.includes(node)
   }
 
-  /** @param end the end of this node's log. */
+  /** Advances the time by one tick. `end` is the end of this node's log. */
   tick(end: Position): void {
     if (++this.#ticks % this.#periodTicks !== 0) return
-    this.#periodStartBefore = this.#periodStart
-    this.#periodStart = end
-    this.#heardBefore = this.#heard
-    this.#heard = NONE
+    this.#logEndAtPreviousPeriodStart = this.#logEndAtPeriodStart
+    this.#logEndAtPeriodStart = end
+    this.#previousSenders = this.#senders
+    this.#senders = NONE
   }
 }

@@ -86,14 +86,14 @@ export class LogFollower {
   #stopListening: () => void = () => undefined
   /** Settles when the running catch-up or {@link pauseFor} task ends, so that the next batch may be applied. */
   #running: Promise<void> | null = null
-  #hasChanged = false
+  #needsAnotherCatchUp = false
   #stoppedBy: StratalogError | null = null
   readonly #pacing: ApplyPacing | null
   #isUnreadable = false
   /** Set while a catch-up is scheduled. */
   #cancelTimer: (() => void) | null = null
 
-  /** @param pacing default: batches are applied as they are committed, and a disk error stops the follower. */
+  /** @param pacing if null, batches are applied as soon as they are committed, and a disk error stops the follower. */
   constructor(
     log: ReplicatedLog,
     state: ReplicatedState,
@@ -111,7 +111,7 @@ export class LogFollower {
     return this.#log
   }
 
-  /** STORAGE_ERROR after a failure, SHUTTING_DOWN after {@link close}; null while batches are applied. */
+  /** Why the follower has stopped: STORAGE_ERROR after a failure, SHUTTING_DOWN after {@link close}; else null. */
   get stoppedBy(): StratalogError | null {
     return this.#stoppedBy
   }
@@ -131,7 +131,7 @@ export class LogFollower {
     this.#listener.onAdvance()
   }
 
-  /** Resolves when the log below `offset` is applied. Errors: those of {@link stoppedBy}. */
+  /** Resolves when the log below `offset` is applied. Rejects with {@link stoppedBy} if the follower stops first. */
   async reached(offset: number): Promise<void> {
     if (this.#state.appliedEnd >= offset) return
     if (this.#stoppedBy !== null) throw this.#stoppedBy
@@ -141,7 +141,7 @@ export class LogFollower {
     })
   }
 
-  /** Runs a task between two batches. Errors: those of the task. */
+  /** Runs a task between two batches. Rejects if the task does. */
   async pauseFor(task: () => Promise<void>): Promise<void> {
     while (this.#running !== null) await this.#running
     const done = Promise.resolve().then(task)
@@ -175,7 +175,7 @@ export class LogFollower {
 
   #scheduleCatchUp(): void {
     if (this.#pacing === null || this.#pacing.everyMs === 0 || this.#waiters.size > 0) this.#beginCatchUp()
-    else if (this.#running !== null) this.#hasChanged = true
+    else if (this.#running !== null) this.#needsAnotherCatchUp = true
     else if (this.#cancelTimer === null && this.#stoppedBy === null && this.#isBehind) {
       const { clock, everyMs } = this.#pacing
       this.#cancelTimer = clock.schedule(everyMs, () => this.#beginCatchUp())
@@ -187,7 +187,7 @@ export class LogFollower {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     if (this.#stoppedBy !== null) return
-    if (this.#running !== null) this.#hasChanged = true
+    if (this.#running !== null) this.#needsAnotherCatchUp = true
     else if (this.#isBehind) {
       this.#running = this.#catchUp()
         .catch((error: unknown) => this.fail(error))
@@ -197,8 +197,8 @@ export class LogFollower {
 
   #onTaskEnd(): void {
     this.#running = null
-    if (!this.#hasChanged) return
-    this.#hasChanged = false
+    if (!this.#needsAnotherCatchUp) return
+    this.#needsAnotherCatchUp = false
     this.#scheduleCatchUp()
   }
 
@@ -226,7 +226,7 @@ export class LogFollower {
         this.#onApplied()
       }
       // Batches committed in the meantime wait for the next interval.
-      if (this.#hasChanged && this.#pacing !== null && this.#waiters.size === 0 && !isLarge(read)) return
+      if (this.#needsAnotherCatchUp && this.#pacing !== null && this.#waiters.size === 0 && !isLargeRead(read)) return
     }
   }
 
@@ -253,7 +253,7 @@ export class LogFollower {
       return read
     } catch (error) {
       // The log was trimmed after the check, so the next catch-up restarts the state.
-      if (isStratalogError(error, 'OFFSET_OUT_OF_RANGE') && this.#mustRestart) this.#hasChanged = true
+      if (isStratalogError(error, 'OFFSET_OUT_OF_RANGE') && this.#mustRestart) this.#needsAnotherCatchUp = true
       else if (isStratalogError(error, 'STORAGE_ERROR') && this.#pacing !== null)
         this.#scheduleReadRetry(error, this.#pacing)
       else if (!isStratalogError(error) || !TRANSIENT_ERRORS.has(error.code)) throw error
@@ -268,7 +268,7 @@ export class LogFollower {
   }
 }
 
-function isLarge({ chunks }: LogRead): boolean {
+function isLargeRead({ chunks }: LogRead): boolean {
   return chunks.reduce((sum, { length }) => sum + length, 0) >= READ_BYTES_MAX / 2
 }
 

@@ -1,5 +1,6 @@
 /**
- * Persists the requests of one Raft group: entries into the log, the rest into the group's stored state.
+ * Executes the persist requests of one Raft group. Entries go to the log; term, vote and membership go to the group's
+ * stored state.
  *
  * Group commit: requests that arrive during a flush share the next one. Once enough bytes are queued, they are appended
  * to the log without waiting for the running flush, so that the log always has a full group to write next. Requests are
@@ -61,11 +62,11 @@ export class LogPersister {
   #flushCount = 0
   #unflushedBytes = 0
   /** Set while an exclusive request changes the log, during which nothing may be appended. */
-  #exclusive = false
+  #isExclusiveRunning = false
   /** Resolves when all started flushes have ended; never rejects. */
   #tail: Promise<void> = Promise.resolve()
-  #failed = false
-  #closed = false
+  #hasFailed = false
+  #isClosed = false
   #onDiskFull: (() => void) | null = null
   /** Hard state of the last request that was started. */
   #latestHardState: HardState | null
@@ -78,7 +79,7 @@ export class LogPersister {
     this.#latestHardState = state.row.hardState
   }
 
-  /** The log takes ownership of the entries. */
+  /** Queues a request. The log takes ownership of its entries. */
   submit(request: PersistRequest<Buffer>): void {
     const sizeBytes = sizeOfEntries(request)
     this.#queued.push({ request, sizeBytes, exclusive: isExclusive(request) })
@@ -88,7 +89,7 @@ export class LogPersister {
 
   /** Starts the queued requests that can run, for example after disk space was freed. */
   resume(): void {
-    while (this.#mayBegin()) this.#begin()
+    while (this.#mayBeginFlush()) this.#beginFlush()
   }
 
   /** Called when the disk is full, so that {@link close} stops waiting for running flushes. */
@@ -111,10 +112,10 @@ export class LogPersister {
       await Promise.race([this.#tail, diskFull, storeStalled])
     }
     // With `flush.policy=replicated` the end may be in the page cache only.
-    if (log.state.kind === 'open' && !this.#failed) await log.sync()
+    if (log.state.kind === 'open' && !this.#hasFailed) await log.sync()
     if (writeStall.stalledBy === null) await Promise.race([this.#storeCommit(), storeStalled])
     stopListening()
-    this.#closed = true
+    this.#isClosed = true
     // Reject later updates, which could overwrite the row of a replica that is opened afterwards.
     state.close()
   }
@@ -122,7 +123,7 @@ export class LogPersister {
   async #storeCommit(): Promise<void> {
     const [state, log] = [this.#state, this.#log]
     const { hardState, flushedEnd, memoryBoot } = state.row
-    if (hardState === null || this.#failed) return
+    if (hardState === null || this.#hasFailed) return
     const latest = { ...hardState, commit: this.#durableCommit(hardState) }
     const isSynced = log.state.kind === 'open' && log.flushedEndOffset === log.logEndOffset
     const mustClearBoot = memoryBoot && isSynced && state.memoryBootAtClose === null
@@ -140,7 +141,7 @@ export class LogPersister {
    */
   async storeFlushedEnd(): Promise<void> {
     const [state, log] = [this.#state, this.#log]
-    if (this.#exclusive || this.#failed || log.flushedEndOffset <= state.row.flushedEnd) return
+    if (this.#isExclusiveRunning || this.#hasFailed || log.flushedEndOffset <= state.row.flushedEnd) return
     await state.update({ flushedEnd: log.flushedEndOffset })
   }
 
@@ -148,15 +149,16 @@ export class LogPersister {
     return this.#log.state.kind === 'disk-full'
   }
 
-  #mayBegin(): boolean {
+  #mayBeginFlush(): boolean {
     const first = this.#queued[0]
-    if (first === undefined || this.#failed || this.#closed || this.#exclusive || this.#isDiskFull()) return false
+    if (first === undefined || this.#hasFailed || this.#isClosed || this.#isExclusiveRunning || this.#isDiskFull())
+      return false
     if (this.#flushCount === 0) return true
     if (first.exclusive) return false
     return this.#queuedBytes >= FLUSH_BYTES && this.#unflushedBytes < UNFLUSHED_BYTES_MAX
   }
 
-  #begin(): void {
+  #beginFlush(): void {
     const { requests, sizeBytes, exclusive } = this.#takeQueued()
     this.#flushCount++
     this.#unflushedBytes += sizeBytes
@@ -170,12 +172,12 @@ export class LogPersister {
       const failure = await outcome
       this.#flushCount--
       this.#unflushedBytes -= sizeBytes
-      if (this.#failed) return
+      if (this.#hasFailed) return
       if (failure === null) {
         for (const request of requests) this.#node.onPersisted(request)
         this.resume()
       } else {
-        this.#failed = true
+        this.#hasFailed = true
         this.#node.onStorageFailed(failure.error)
       }
     })
@@ -218,10 +220,13 @@ export class LogPersister {
   async #persistExclusive(request: PersistRequest<Buffer>): Promise<void> {
     const [log, batches, state] = [this.#log, this.#batches, this.#state]
     const { truncateTo, snapshot, entries, hardState } = request
-    this.#exclusive = true
+    this.#isExclusiveRunning = true
     try {
       if (truncateTo !== null) {
-        await state.update({ ...this.#hardStateOf([request]), flushedEnd: Math.min(state.row.flushedEnd, truncateTo) })
+        await state.update({
+          ...this.#takeHardStateChange([request]),
+          flushedEnd: Math.min(state.row.flushedEnd, truncateTo),
+        })
         await log.truncateTo(endOffsetAt(truncateTo), { replay: true })
         this.#node.onTruncationDone(null)
       } else await this.#storeHardState([request])
@@ -229,7 +234,7 @@ export class LogPersister {
       if (changesMembers(request)) await state.storeChanges(entries)
       if (entries.length > 0) log.append(entries.map((entry) => batches.of(entry)))
     } finally {
-      this.#exclusive = false
+      this.#isExclusiveRunning = false
     }
     if (entries.length > 0) await log.flush()
     if (changesMembers(request)) await this.#sync()
@@ -262,11 +267,11 @@ export class LogPersister {
   /** Stores the newest term and vote of the requests, unless they are already stored. */
   #storeHardState(requests: readonly PersistRequest<Buffer>[]): Promise<void> | null {
     const [state, log] = [this.#state, this.#log]
-    const changed = this.#hardStateOf(requests)
+    const changed = this.#takeHardStateChange(requests)
     return changed === null ? null : state.update({ ...changed, flushedEnd: log.flushedEndOffset })
   }
 
-  #hardStateOf(requests: readonly PersistRequest<Buffer>[]): { readonly hardState: HardState } | null {
+  #takeHardStateChange(requests: readonly PersistRequest<Buffer>[]): { readonly hardState: HardState } | null {
     for (const { hardState } of requests) this.#latestHardState = hardState ?? this.#latestHardState
     const stored = this.#state.row.hardState
     const latest = this.#latestHardState

@@ -23,7 +23,7 @@ export interface LostLog {
 
 interface Contradiction {
   readonly sinceMs: number
-  readonly seenMs: number
+  readonly lastSeenMs: number
   readonly count: number
   /** The highest position up to which the replica reported that its log matches. */
   readonly agreedEnd: Position
@@ -83,12 +83,12 @@ export class LostLogDetector {
   #recordContradiction(key: string | NodeId, agreed: Position): boolean {
     const nowMs = this.#clock.monotonicMs()
     this.#contradictions ??= new Map()
-    const known = this.#contradictions.get(key)
-    const isFresh = known === undefined || nowMs - known.seenMs > GAP_MS_MAX
-    const sinceMs = isFresh ? nowMs : known.sinceMs
-    const count = isFresh ? 1 : known.count + 1
-    const agreedEnd = isFresh ? agreed : Math.max(agreed, known.agreedEnd)
-    this.#contradictions.set(key, { sinceMs, seenMs: nowMs, count, agreedEnd })
+    const previous = this.#contradictions.get(key)
+    const isNewSeries = previous === undefined || nowMs - previous.lastSeenMs > GAP_MS_MAX
+    const sinceMs = isNewSeries ? nowMs : previous.sinceMs
+    const count = isNewSeries ? 1 : previous.count + 1
+    const agreedEnd = isNewSeries ? agreed : Math.max(agreed, previous.agreedEnd)
+    this.#contradictions.set(key, { sinceMs, lastSeenMs: nowMs, count, agreedEnd })
     return nowMs - sinceMs >= DURATION_MS_MIN && count >= SEEN_COUNT_MIN
   }
 }

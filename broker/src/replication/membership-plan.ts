@@ -1,5 +1,5 @@
 /**
- * Plans the steps from a Raft group's current membership to its target membership. Pure.
+ * Plans the steps from a Raft group's current membership to its target membership.
  *
  * New voters join as learners. Once they have caught up, one joint change makes them voters and removes the old ones,
  * so that the group never has fewer voters than before.

@@ -72,7 +72,7 @@ export class RaftGroupStateStore {
   }
 
   /**
-   * Reads all rows in one pass. Errors: those of the store.
+   * Reads all rows in one pass. Rejects if the store fails.
    * @param writeStall reports whether the store's writes are stalled.
    */
   static async open(store: KeyValueStore, writeStall: WriteStall = NEVER_STALLED): Promise<RaftGroupStateStore> {
@@ -96,7 +96,7 @@ export class RaftGroupStateStore {
     return [...keys].filter((key) => this.get(key) !== null)
   }
 
-  /** @param row null deletes the row. Durability: fsynced when it resolves. Errors: those of the store. */
+  /** Stores the row, or deletes it if `row` is null. Fsynced when it resolves; rejects if the store fails. */
   put(key: string, row: GroupStateRow | null): Promise<void> {
     this.#pending.set(key, row)
     this.#nextWrite ??= this.#writing.then(() => this.#write())

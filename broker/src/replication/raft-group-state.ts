@@ -16,7 +16,7 @@ import type { WriteStall } from '../storage/recovering-store.ts'
 import type { GroupStateRow, PendingChange, RaftGroupStateStore, RaftMembership } from './raft-group-state-store.ts'
 import { endOffsetAt, leaderEpochOfTerm, positionAt, termOfLeaderEpoch } from './raft-ids.ts'
 
-export interface OpenGroupState {
+export interface OpenGroupStateOptions {
   readonly store: RaftGroupStateStore
   readonly key: string
   readonly log: PartitionLog
@@ -48,7 +48,7 @@ export class RaftGroupState {
   #row: GroupStateRow
   #isClosed = false
 
-  private constructor(options: OpenGroupState, row: GroupStateRow, isNew: boolean, isRecovering: boolean) {
+  private constructor(options: OpenGroupStateOptions, row: GroupStateRow, isNew: boolean, isRecovering: boolean) {
     this.generation = options.generation
     this.isNew = isNew
     this.#store = options.store
@@ -64,7 +64,7 @@ export class RaftGroupState {
    * The state is durable when this resolves, and the node must not vote earlier. Errors: PARTITION_DAMAGED when the log
    * or the row lacks durable data; LogError; StoreError.
    */
-  static async open(options: OpenGroupState): Promise<RaftGroupState> {
+  static async open(options: OpenGroupStateOptions): Promise<RaftGroupState> {
     const { store, key, log, generation } = options
     const stored = store.get(key)
     if (stored === null) checkNewLog(options)
@@ -123,7 +123,7 @@ export class RaftGroupState {
    * Records that the node has recovered everything it had acknowledged, or no longer needs to.
    * Errors: as {@link update}.
    */
-  async recovered(): Promise<void> {
+  async markRecovered(): Promise<void> {
     this.#isRecovering = false
     await this.update({ memoryBoot: this.#boot })
   }
@@ -138,7 +138,7 @@ export class RaftGroupState {
     this.#isClosed = true
   }
 
-  /** Durability: fsynced when it resolves. Errors: SHUTTING_DOWN after {@link close}; those of the store. */
+  /** Changes fields of the row. Fsynced when it resolves. Errors: SHUTTING_DOWN after {@link close}; StoreError. */
   update(change: Partial<Omit<GroupStateRow, 'generation'>>): Promise<void> {
     if (this.#isClosed) return Promise.reject(new StratalogError('SHUTTING_DOWN', `${this.#key} is closed`))
     this.#row = { ...this.#row, ...change }
@@ -156,7 +156,7 @@ export class RaftGroupState {
     return this.update({ conf: { ...conf, pending } })
   }
 
-  /** @param confPosition end of the change's entry. */
+  /** Stores the configuration after a committed change, whose entry ends at `confPosition`. */
   applyChange(confState: ConfState, confPosition: number): Promise<void> {
     const { pending } = this.#row.conf
     return this.update({ conf: { confState, confPosition, pending: pending.filter(({ end }) => end > confPosition) } })
@@ -185,7 +185,7 @@ export class RaftGroupState {
 }
 
 /** The host's boot id, or `unknown`, which {@link isFromEarlierBoot} treats as a different boot. */
-function bootOf({ boot }: OpenGroupState): string {
+function bootOf({ boot }: OpenGroupStateOptions): string {
   return boot || 'unknown'
 }
 
@@ -194,7 +194,7 @@ function isFromEarlierBoot({ memoryBoot }: Pick<GroupStateRow, 'memoryBoot'>, bo
 }
 
 /** The row's new `memoryBoot`, if it needs one. Most replicas never acknowledge unsynced entries. */
-function memoryBootAfter(before: GroupStateRow, options: OpenGroupState): Pick<GroupStateRow, 'memoryBoot'> {
+function memoryBootAfter(before: GroupStateRow, options: OpenGroupStateOptions): Pick<GroupStateRow, 'memoryBoot'> {
   if (before.memoryBoot || !options.acksBeforeSync) return {}
   return { memoryBoot: bootOf(options) }
 }
@@ -206,7 +206,7 @@ export async function resetLogTo(log: PartitionLog, position: number, term: numb
   await log.resetTo(startOffset, startOffset === 0 || term === 0 ? null : previous)
 }
 
-function initialConf({ initialVoters }: OpenGroupState): RaftMembership {
+function initialConf({ initialVoters }: OpenGroupStateOptions): RaftMembership {
   return { confState: initialVoters === null ? UNCONFIGURED : confStateOf(initialVoters), confPosition: 0, pending: [] }
 }
 
@@ -214,7 +214,7 @@ function initialConf({ initialVoters }: OpenGroupState): RaftMembership {
  * Rejects a non-empty log without stored Raft state, because its node may already have voted and must not vote twice.
  * A sole voter may continue.
  */
-function checkNewLog({ log, initialVoters, nodeId, key }: OpenGroupState): void {
+function checkNewLog({ log, initialVoters, nodeId, key }: OpenGroupStateOptions): void {
   if (log.logEndOffset === 0 && log.logStartOffset === 0) return
   if (initialVoters?.length === 1 && initialVoters[0] === nodeId) return
   const text = `${log.directory} holds a log up to offset ${log.logEndOffset}, but its Raft state (${key}) is missing`

@@ -42,7 +42,7 @@ export class RaftGroupTable {
   readonly #clock: Clock
   readonly #groups = new Map<string, AddressedGroup>()
   /** Connected brokers. */
-  readonly #up = new Set<number>()
+  readonly #connectedBrokerIds = new Set<number>()
   /** The latest event of each broker, until all groups have been notified. */
   readonly #peerEvents = new Map<number, PeerEvent>()
 
@@ -54,7 +54,7 @@ export class RaftGroupTable {
     this.#groups.set(group.key, group)
   }
 
-  /** Does nothing if another group has taken the key. */
+  /** Removes the group. If another group has since been registered under its key, that group stays. */
   unregister(group: AddressedGroup): void {
     if (this.#groups.get(group.key) === group) this.#groups.delete(group.key)
     for (const { pending } of this.#peerEvents.values()) pending.delete(group)
@@ -85,18 +85,18 @@ export class RaftGroupTable {
   }
 
   isUp(brokerId: number): boolean {
-    return this.#up.has(brokerId)
+    return this.#connectedBrokerIds.has(brokerId)
   }
 
   /** Wakes quiescent groups that need the broker. */
   peerLost(brokerId: number): void {
-    this.#up.delete(brokerId)
+    this.#connectedBrokerIds.delete(brokerId)
     void this.#notifyAll(brokerId, (group) => group.peerLost(brokerId), IDLE_LOSS_PAUSE_MS)
   }
 
   /** Wakes groups that became quiescent while their replica on that broker was unreachable. */
   peerUp(brokerId: number): void {
-    this.#up.add(brokerId)
+    this.#connectedBrokerIds.add(brokerId)
     void this.#notifyAll(brokerId, (group) => group.peerUp(brokerId), 0)
   }
 

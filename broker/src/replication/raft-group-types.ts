@@ -31,6 +31,7 @@ export interface RaftGroupListener {
   onElected(): void
   /** Role, leader, term or readiness changed. */
   onLeadership(): void
+  /** The group's membership changed. */
   onMembers(): void
   /** A replica has evidently lost acknowledged data. May be called repeatedly. */
   onReplicaLost(node: NodeId, detail: string): void
@@ -51,7 +52,7 @@ export interface RaftGroupContext {
   /** Free disk space of the brokers; AMPLE_DISK_SPACE for partitions that must be writable to free space. */
   readonly diskSpace: ReplicaDiskSpace
   /** Throttles file reads for lagging followers. */
-  readonly catchUp: TokenBucket
+  readonly catchUpThrottle: TokenBucket
   /** Returns numbers in [0, 1). */
   readonly random: () => number
 }

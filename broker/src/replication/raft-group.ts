@@ -79,8 +79,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #softState: SoftState
   #hasCommittedInTerm = false
   #highWatermark: Offset
-  #drainScheduled = false
-  #draining = false
+  #isDrainScheduled = false
+  #isDraining = false
   /** Bytes proposed since the last drain. */
   #undrainedBytes = 0
   #isBulkProposed = false
@@ -88,13 +88,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #deferred: DeferredMessages | null = null
   /** Created on first use. */
   #confirmations: Confirmations | null = null
-  #ticking = false
+  #isTicking = false
   readonly #campaigns: CampaignPolicy
-  #stopped = false
+  #isStopped = false
 
   constructor(options: RaftGroupOptions) {
     const { context, nodeId, log, state, uncommittedBytesMax, commitNews } = options
-    const { ticks, catchUp, random } = context
+    const { ticks, catchUpThrottle, random } = context
     this.#context = context
     this.#listener = options.listener
     this.#log = log
@@ -102,7 +102,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.key = state.key
     this.isPreferred = options.isPreferred
     this.nodeId = nodeId
-    this.#storage = new RaftStorage({ log, state, catchUp, clock: ticks.clock, node: this })
+    this.#storage = new RaftStorage({ log, state, catchUpThrottle, clock: ticks.clock, node: this })
     this.#batches = new EntryBatches(this)
     this.#persister = new LogPersister({ log, state, batches: this.#batches, node: this })
     const commit = this.#storage.initialState().hardState?.commit ?? this.#storage.startPosition()
@@ -133,7 +133,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return leaderEpochOfTerm(this.#softState.term)
   }
 
-  /** Null if unknown. */
+  /** The leader's broker id; null if unknown. */
   get leaderId(): BrokerId | null {
     const { leaderId } = this.#softState
     return leaderId === null ? null : brokerOfNode(leaderId)
@@ -141,7 +141,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   /** Whether this broker is the leader and has committed an entry of its own term. Only then may it serve clients. */
   get isServing(): boolean {
-    return this.#hasCommittedInTerm && this.#softState.role === 'leader' && !this.#stopped
+    return this.#hasCommittedInTerm && this.#softState.role === 'leader' && !this.#isStopped
   }
 
   /** Whether this node is a voter with an intact log, and its broker is connected to the leader's. */
@@ -219,14 +219,14 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       stampEntry(batch, result)
       this.#undrainedBytes += batch.length
       this.#isBulkProposed = batch.length >= BULK_BYTES
-      this.#context.meters.proposed(this, result.end)
+      this.#context.meters.onProposed(this, result.end)
       this.#scheduleDrain()
     }
     return result
   }
 
-  /** Called after {@link propose}, when the caller's state is up to date: persists large batches immediately. */
-  proposed(): void {
+  /** Persists large proposals immediately. Call it after {@link propose}, once the caller's state is up to date. */
+  drainIfLarge(): void {
     if (this.#undrainedBytes >= DRAIN_BYTES) this.#drain()
   }
 
@@ -235,20 +235,20 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    * @returns null if the message is deferred until a log read, or dropped.
    */
   step(message: Message<Buffer>): StepResult | null {
-    if (this.#stopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
+    if (this.#isStopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
     const defect = message.type === 'append' ? entriesDefect(message.entries) : null
     if (defect !== null) return { kind: 'refused', reason: 'malformed', detail: defect }
     if (!this.#diskSpaceGate.accepts(message)) return null
-    const unknown = positionsToLookUp(message, this.#node, this.#storage).filter(
+    const unknownBoundaries = positionsToLookUp(message, this.#node, this.#storage).filter(
       (at) => !this.#storage.isBoundaryKnown(at),
     )
-    if (unknown.length === 0) return this.#step(message)
-    this.#defer(message, unknown)
+    if (unknownBoundaries.length === 0) return this.#step(message)
+    this.#defer(message, unknownBoundaries)
     return null
   }
 
   sendFailed({ to }: Message<Buffer>): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     this.#node.reportUnreachable(to)
     this.#scheduleDrain()
   }
@@ -258,13 +258,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    * group wakes or becomes dormant.
    */
   peerLost(brokerId: number): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     const wasQuiescent = this.isQuiescent
     for (const node of this.#members.onBroker(brokerId)) {
-      this.#liveness.lost(node)
+      this.#liveness.markLost(node)
       this.#node.peerLost(node)
     }
-    if (!this.#campaigns.deferAfterLoss(wasQuiescent)) this.#resumeIfWoken()
+    if (!this.#campaigns.deferAfterPeerLoss(wasQuiescent)) this.#resumeIfWoken()
   }
 
   /**
@@ -272,18 +272,18 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    * unreachable.
    */
   peerUp(brokerId: number): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     for (const node of this.#members.onBroker(brokerId)) this.#node.peerFound(node)
     this.#resumeIfWoken()
   }
 
   startDeferredElection(): boolean {
-    const hasStarted = !this.#stopped && this.#campaigns.startDeferred()
+    const hasStarted = !this.#isStopped && this.#campaigns.startDeferred()
     if (hasStarted) this.#scheduleDrain()
     return hasStarted
   }
 
-  /** A follower forwards the request to its leader. */
+  /** Transfers leadership to another voter. A follower forwards the request to its leader. */
   transferLeadership(to: NodeId): TransferResult {
     const result = this.#node.transferLeadership(to)
     this.#scheduleDrain()
@@ -310,12 +310,12 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    * next message.
    */
   announceCommitsTo(brokerId: number): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     for (const node of this.#members.onBroker(brokerId)) this.#node.announceCommitsTo(node)
     this.#resumeIfWoken()
   }
 
-  /** Empty on followers. */
+  /** The state of every member, on the leader; empty on followers. */
   replicaStates(): ReplicaState[] {
     return this.#members.states()
   }
@@ -325,14 +325,14 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    * returns 'done'.
    */
   reconcile(voters: readonly NodeId[], learners: readonly NodeId[]): ReconcileResult {
-    if (this.#stopped || !this.#node.isLeader) return 'not-leader'
+    if (this.#isStopped || !this.#node.isLeader) return 'not-leader'
     const result = this.#members.reconcile(voters, learners)
     if (result === 'under-way') this.#scheduleDrain()
     return result
   }
 
   tick(): boolean {
-    if (this.#stopped) return false
+    if (this.#isStopped) return false
     this.#node.tick()
     this.#storage.tick()
     this.#diskSpaceGate.tick()
@@ -340,17 +340,17 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (!this.#node.hushing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
     this.#campaigns.tick()
     this.#drain()
-    this.#ticking = !this.#node.quiescent
-    if (!this.#ticking) this.#log.dropUnread()
-    return this.#ticking
+    this.#isTicking = !this.#node.quiescent
+    if (!this.#isTicking) this.#log.dropUnread()
+    return this.#isTicking
   }
 
-  flushed(): void {
-    if (!this.#stopped) this.#context.flushedEnds.advanced(this)
+  onLogFlushed(): void {
+    if (!this.#isStopped) this.#context.flushedEnds.markAdvanced(this)
   }
 
   storeFlushedEnd(): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     this.#persister.storeFlushedEnd().catch((error: unknown) => this.onStorageFailed(error))
   }
 
@@ -368,7 +368,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    * new leader.
    */
   halt(): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     this.#stop()
     const { role, term } = this.#softState
     if (role !== 'leader') return
@@ -385,13 +385,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   #stop(): void {
-    this.#stopped = true
+    this.#isStopped = true
     this.#context.ticks.remove(this)
     this.#context.flushedEnds.remove(this)
     this.#context.groups.unregister(this)
-    this.#context.elections.leave(this)
+    this.#context.elections.release(this)
     this.#context.dormant?.remove(this)
-    this.#context.meters.abandoned(this)
+    this.#context.meters.abandonTiming(this)
   }
 
   /** Resumes the timers of a node that was woken; quiescent ones need none. */
@@ -400,8 +400,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   #step(message: Message<Buffer>): StepResult {
-    // Drain first in two cases. The message may truncate proposed entries that the listener has not seen yet. Or the
-    // node is about to lead, and must first apply the entries that the previous message committed.
+    // Drain first if there are proposals that the listener has not seen yet, because the message may truncate them.
+    // Also drain if the node is about to lead, because it must first apply what the previous message committed.
     if (this.#undrainedBytes > 0 || message.type === 'timeout-now') this.#drain()
     this.#liveness.heard(message.from)
     const result = this.#node.step(message)
@@ -417,48 +417,48 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   #defer(message: Message<Buffer>, lookups: readonly BoundaryLookup[]): void {
     this.#deferred ??= new DeferredMessages(this.#storage, (deferred) => {
-      if (!this.#stopped) this.#step(deferred)
+      if (!this.#isStopped) this.#step(deferred)
     })
     this.#deferred.add(message, lookups)
   }
 
   #scheduleDrain(): void {
-    if (this.#stopped) return
-    if (!this.#ticking) {
-      this.#ticking = true
+    if (this.#isStopped) return
+    if (!this.#isTicking) {
+      this.#isTicking = true
       this.#context.dormant?.remove(this)
       this.#context.ticks.add(this)
     }
-    if (this.#drainScheduled) return
-    this.#drainScheduled = true
+    if (this.#isDrainScheduled) return
+    this.#isDrainScheduled = true
     queueMicrotask(() => this.#drain())
   }
 
   /** Handles every pending Ready. A nested call, caused by a listener's proposal, leaves the work to the outer call. */
   #drain(): void {
-    if (this.#draining) return
-    this.#draining = true
-    if (this.#node.isLeader && this.#softState.role !== 'leader' && !this.#stopped) this.#listener.onElected()
-    this.#drainScheduled = false
+    if (this.#isDraining) return
+    this.#isDraining = true
+    if (this.#node.isLeader && this.#softState.role !== 'leader' && !this.#isStopped) this.#listener.onElected()
+    this.#isDrainScheduled = false
     this.#undrainedBytes = 0
-    while (!this.#stopped && this.#node.hasReady()) this.#handle(this.#node.ready())
-    this.#draining = false
+    while (!this.#isStopped && this.#node.hasReady()) this.#handleReady(this.#node.ready())
+    this.#isDraining = false
     const state = this.#state
     if (state.isRecovering && !this.#node.recovering)
-      state.recovered().catch((error: unknown) => this.onStorageFailed(error))
+      state.markRecovered().catch((error: unknown) => this.onStorageFailed(error))
   }
 
-  #handle(ready: Ready<Buffer>): void {
+  #handleReady(ready: Ready<Buffer>): void {
     const listener = this.#listener
     const { softState, persist, messages, committed, leaderReady, readStates } = ready
     if (softState !== null) this.#applySoftState(softState)
-    for (const message of messages) this.#diskSpaceGate.send(this.#batches.complete(message))
+    for (const message of messages) this.#diskSpaceGate.send(this.#batches.withBatches(message))
     if (persist !== null) this.#persist(persist)
     if (committed !== null) {
       for (const entry of committed.entries) this.#applyChange(entry)
       this.#node.applied(committed.to)
       this.#highWatermark = endOffsetAt(Math.max(this.#highWatermark, committed.to))
-      this.#context.meters.committed(this, this.#highWatermark)
+      this.#context.meters.onCommitted(this, this.#highWatermark)
       if (this.#isBulkProposed && this.#node.isLeader) this.#log.dropUnread(this.#members.replicatedEnd())
     }
     if (leaderReady !== null) this.#hasCommittedInTerm = true
@@ -469,13 +469,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
 
   #applySoftState(softState: SoftState): void {
     const { leaderId, term, role } = this.#softState
-    this.#context.meters.entered(this, softState, role)
+    this.#context.meters.onSoftState(this, softState, role)
     if (softState.role !== 'leader' || softState.term !== term || softState.leaderId !== leaderId) {
       this.#hasCommittedInTerm = false
       this.#confirmations?.abandon()
     }
     this.#softState = softState
-    if (softState.role === 'leader' || softState.role === 'follower') this.#context.elections.leave(this)
+    if (softState.role === 'leader' || softState.role === 'follower') this.#context.elections.release(this)
   }
 
   /** Applies a committed membership change. */
@@ -491,16 +491,16 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     const listener = this.#listener
     const { truncateTo, snapshot, entries } = request
     if (truncateTo !== null) {
-      this.#storage.noteTruncated(endOffsetAt(truncateTo))
+      this.#storage.onTruncated(endOffsetAt(truncateTo))
       listener.onTruncated(endOffsetAt(truncateTo))
     }
     if (snapshot !== null) {
-      this.#storage.noteTruncated(0)
+      this.#storage.onTruncated(0)
       listener.onReset(endOffsetAt(snapshot.position))
       listener.onMembers()
     }
     for (const entry of entries) {
-      this.#storage.noteAppended(entry.end)
+      this.#storage.onAppended(entry.end)
       listener.onAppended(entry)
     }
     this.#persister.submit(request)
@@ -516,7 +516,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   onPersisted(request: PersistRequest<Buffer>): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     this.#node.persisted(request)
     if (!this.#node.isLeader) this.#log.onFollowerWrite()
     this.#scheduleDrain()
@@ -524,13 +524,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   onLoaded(): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     this.#node.storageReady()
     this.#scheduleDrain()
   }
 
   onStorageFailed(error: unknown): void {
-    if (this.#stopped) return
+    if (this.#isStopped) return
     this.halt()
     this.#listener.onFailed(error)
   }

@@ -27,8 +27,8 @@ export class RaftMeters {
     this.#clock = clock
   }
 
-  /** @param endOffset exclusive end of the proposal. */
-  proposed(group: object, endOffset: number): void {
+  /** Starts timing the proposal that ends at `endOffset` (exclusive), unless another one is being timed. */
+  onProposed(group: object, endOffset: number): void {
     const nowMs = this.#clock.monotonicMs()
     if (this.#group !== null) {
       if (nowMs - this.#startMs < COMMIT_MS_MAX) return
@@ -39,22 +39,22 @@ export class RaftMeters {
     this.#startMs = nowMs
   }
 
-  committed(group: object, highWatermark: number): void {
+  onCommitted(group: object, highWatermark: number): void {
     if (this.#group !== group || highWatermark < this.#endOffset) return
     this.commits.observe((this.#clock.monotonicMs() - this.#startMs) / 1000)
     this.#group = null
   }
 
   /** Stops timing a group that lost leadership or has stopped, because the outcome of its proposal is unknown. */
-  abandoned(group: object): void {
+  abandonTiming(group: object): void {
     if (this.#group === group) this.#group = null
   }
 
-  entered(group: object, { role }: SoftState, before: SoftState['role']): void {
-    if (role !== 'leader') this.abandoned(group)
-    if (role === before) return
+  onSoftState(group: object, { role }: SoftState, previousRole: SoftState['role']): void {
+    if (role !== 'leader') this.abandonTiming(group)
+    if (role === previousRole) return
     // A group of one replica elects itself in one step.
-    if (role === 'candidate' || (role === 'leader' && before !== 'candidate')) this.campaignCount++
+    if (role === 'candidate' || (role === 'leader' && previousRole !== 'candidate')) this.campaignCount++
     if (role === 'leader') this.winCount++
   }
 }

@@ -52,7 +52,7 @@ async function driverOn({ fileSystem, store }: Machine): Promise<StorageDriver<B
   const storage = new RaftStorage({
     log,
     state,
-    catchUp: new TokenBucket(clock, 0),
+    catchUpThrottle: new TokenBucket(clock, 0),
     clock,
     node: { onLoaded: () => undefined, onStorageFailed: fail },
   })
@@ -70,9 +70,9 @@ async function driverOn({ fileSystem, store }: Machine): Promise<StorageDriver<B
     },
   })
   const write = (request: PersistRequest<Buffer>): Promise<void> => {
-    if (request.truncateTo !== null) storage.noteTruncated(endOffsetAt(request.truncateTo))
-    if (request.snapshot !== null) storage.noteTruncated(0)
-    for (const entry of request.entries) storage.noteAppended(entry.end)
+    if (request.truncateTo !== null) storage.onTruncated(endOffsetAt(request.truncateTo))
+    if (request.snapshot !== null) storage.onTruncated(0)
+    for (const entry of request.entries) storage.onAppended(entry.end)
     commit = request.hardState?.commit ?? commit
     return new Promise((resolve) => {
       waiting.push(resolve)

@@ -54,7 +54,7 @@ async function storageOver(
   const storage = new RaftStorage({
     log,
     state,
-    catchUp: new TokenBucket(clock, options.bytesPerSecond ?? 0),
+    catchUpThrottle: new TokenBucket(clock, options.bytesPerSecond ?? 0),
     clock,
     node: {
       onLoaded: options.onLoaded ?? (() => undefined),
@@ -180,13 +180,13 @@ test('old boundaries are exact after a look-up', async () => {
   log.append(Array.from({ length: 10 }, (_, i) => dataBatch({ baseOffset: i * 10, recordCount: 10 })))
   await log.flush()
   const { storage } = await storageOver(log)
-  const at = (position: number) => ({ position, isEnd: false })
+  const at = (position: number) => ({ position, isFollowerLogEnd: false })
   assert.deepEqual([storage.isBoundaryKnown(at(55)), storage.boundaryAtOrBelow(55)], [false, 0])
   await storage.loadBoundary(at(55))
   const found = [storage.isBoundaryKnown(at(55)), storage.boundaryAtOrBelow(55), storage.boundaryAtOrBelow(50)]
   assert.deepEqual(found, [true, 50, 50])
   assert.equal(storage.isBoundaryKnown(at(60)), false)
-  storage.noteTruncated(50)
+  storage.onTruncated(50)
   assert.equal(storage.isBoundaryKnown(at(55)), false)
   await log.close()
 })
@@ -199,14 +199,14 @@ test('a merged batch is split where the log of another replica ends', async () =
     log.append([dataBatch({ baseOffset: 0, recordCount: 10 }), merged, dataBatch({ baseOffset: 60, recordCount: 10 })])
     await log.flush()
     const { storage } = await storageOver(log)
-    for (const end of [10, 60]) storage.noteAppended(end)
+    for (const end of [10, 60]) storage.onAppended(end)
     // The last boundary before a position is never made up.
-    await storage.loadBoundary({ position: 34, isEnd: false })
+    await storage.loadBoundary({ position: 34, isFollowerLogEnd: false })
     assert.equal(storage.boundaryAtOrBelow(34), 10)
-    await storage.loadBoundary({ position: 35, isEnd: true })
+    await storage.loadBoundary({ position: 35, isFollowerLogEnd: true })
     assert.deepEqual([storage.boundaryAtOrBelow(35), storage.boundaryAtOrBelow(34)], [35, 10])
     // A batch with records is never split.
-    await storage.loadBoundary({ position: 65, isEnd: true })
+    await storage.loadBoundary({ position: 65, isFollowerLogEnd: true })
     assert.equal(storage.boundaryAtOrBelow(65), 60)
     storage.entries(35, 70, 1e6)
     await settled()
@@ -230,7 +230,7 @@ test('entries that were truncated while being loaded are not returned', async ()
   const log = await filledLog(0)
   const { storage } = await storageOver(log)
   assert.equal(storage.entries(0, 6, 1e6), 'pending')
-  storage.noteTruncated(4)
+  storage.onTruncated(4)
   const truncated = log.truncateTo(toOffset(4))
   await settled()
   await truncated
@@ -272,8 +272,8 @@ test('boundaries are exact for appended batches, and epoch starts for older ones
     [0, 0, 3, 3, 6, 6],
   )
   log.append([dataBatch({ baseOffset: 6, epoch: 2, recordCount: 4 }), dataBatch({ baseOffset: 10, epoch: 2 })])
-  storage.noteAppended(10)
-  storage.noteAppended(11)
+  storage.onAppended(10)
+  storage.onAppended(11)
   assert.deepEqual(
     [10, 11].map((position) => storage.boundaryAtOrBelow(position)),
     [10, 11],

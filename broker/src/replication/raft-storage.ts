@@ -36,7 +36,7 @@ import type { Clock } from '../runtime/clock.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
 import { BatchBoundaries } from './batch-boundaries.ts'
 import { CatchUpCache, takeWithin } from './catch-up-cache.ts'
-import { beginAt, entriesIn, isSplittable } from './entry-codec.ts'
+import { entriesIn, entriesStartingAt, isSplittable } from './entry-codec.ts'
 import type { RaftGroupState } from './raft-group-state.ts'
 import { endOffsetAt, positionAt, termOfLeaderEpoch } from './raft-ids.ts'
 
@@ -44,7 +44,7 @@ export interface RaftStorageOptions {
   readonly log: PartitionLog
   readonly state: RaftGroupState
   /** Throttles file reads. */
-  readonly catchUp: TokenBucket
+  readonly catchUpThrottle: TokenBucket
   readonly clock: Clock
   readonly node: LoadingNode
 }
@@ -69,13 +69,13 @@ interface PendingRead {
 export class RaftStorage implements RaftStoragePort<Buffer> {
   readonly #log: PartitionLog
   readonly #state: RaftGroupState
-  readonly #catchUp: TokenBucket
+  readonly #catchUpThrottle: TokenBucket
   readonly #clock: Clock
   readonly #node: LoadingNode
   readonly #boundaries = new BatchBoundaries()
   readonly #pages = new CatchUpCache()
   readonly #pendingReads: PendingRead[] = []
-  #loading = false
+  #isLoading = false
   /** The log's replacement count when the pages were read. Pages from before a compaction are dropped. */
   #pagesReplacementCount = 0
   /** Lowest offset to which the log was truncated while a page was loading. Entries beyond it are dropped. */
@@ -83,10 +83,10 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   /** For older batches, and those present at startup, only the epoch boundaries are known. */
   readonly boundaries = 'some'
 
-  constructor({ log, state, catchUp, clock, node }: RaftStorageOptions) {
+  constructor({ log, state, catchUpThrottle, clock, node }: RaftStorageOptions) {
     this.#log = log
     this.#state = state
-    this.#catchUp = catchUp
+    this.#catchUpThrottle = catchUpThrottle
     this.#clock = clock
     this.#node = node
   }
@@ -98,7 +98,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   entries(from: Position, to: Position, maxBytes: number): readonly Entry<Buffer>[] | 'compacted' | 'pending' {
     if (from < this.startPosition()) return 'compacted'
     const cached = this.#log.readCached(endOffsetAt(from), endOffsetAt(to), maxBytes)
-    if (cached !== null) return takeWithin(beginAt(from, cached.flatMap(entriesIn)), to, maxBytes)
+    if (cached !== null) return takeWithin(entriesStartingAt(from, cached.flatMap(entriesIn)), to, maxBytes)
     this.#dropPagesAfterCompaction()
     const loaded = this.#pages.take(from, to, maxBytes)
     if (loaded === null) {
@@ -107,7 +107,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     }
     // Cache this boundary, because the follower will acknowledge it.
     const end = loaded.at(-1)!.end
-    this.#boundaries.learn(end, end + 1)
+    this.#boundaries.addLookedUp(end, end + 1)
     return loaded
   }
 
@@ -141,20 +141,20 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   /** Whether {@link boundaryAtOrBelow} is exact at the position; reads memory, not files. */
   isBoundaryKnown(lookup: BoundaryLookup): boolean {
     const log = this.#log
-    const { position, isEnd } = lookup
+    const { position, isFollowerLogEnd } = lookup
     if (position <= this.startPosition() || position >= this.endPosition()) return true
     if (this.#boundaries.atOrBelow(position) === position || log.epochs.startOffsetAt(position) === position)
       return true
     // A follower's log end needs a lookup even in the cached range: if it is not a boundary here, it lies inside a
     // merged batch, or the logs differ before it.
-    if (!isEnd && this.#boundaries.covers(position)) return true
+    if (!isFollowerLogEnd && this.#boundaries.covers(position)) return true
     const cached = log.readCached(toOffset(position), log.logEndOffset, 1)
     if (cached === null) return false
     this.#cacheBoundaries(cached[0]!, lookup)
     return true
   }
 
-  /** Looks the batch up, after which {@link boundaryAtOrBelow} is exact. Errors: those of PartitionLog.read. */
+  /** Reads the batch at the position, so that {@link boundaryAtOrBelow} is exact there. Rejects if the read fails. */
   async loadBoundary(lookup: BoundaryLookup): Promise<void> {
     const log = this.#log
     if (this.isBoundaryKnown(lookup)) return
@@ -168,11 +168,11 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     return { position, term: this.termAt(position) as Term, confState, confPosition, data: null }
   }
 
-  noteAppended(endOffset: number): void {
+  onAppended(endOffset: number): void {
     this.#boundaries.push(endOffset)
   }
 
-  noteTruncated(endOffset: number): void {
+  onTruncated(endOffset: number): void {
     this.#boundaries.truncateTo(endOffset)
     this.#pages.truncateTo(endOffset)
     this.#truncatedWhileLoading = Math.min(this.#truncatedWhileLoading, endOffset)
@@ -180,7 +180,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
 
   /** Expires unused pages. */
   tick(): void {
-    this.#pages.age()
+    this.#pages.expireUnusedPages()
   }
 
   #dropPagesAfterCompaction(): void {
@@ -190,22 +190,22 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     this.#pages.clear()
   }
 
-  #cacheBoundaries(batch: Buffer, { position, isEnd }: BoundaryLookup): void {
-    this.#boundaries.learn(baseOffsetOf(batch, 0), lastOffsetOf(batch, 0) + 1)
-    if (isEnd && isSplittable(batch, position)) this.#boundaries.learn(position, position + 1)
+  #cacheBoundaries(batch: Buffer, { position, isFollowerLogEnd }: BoundaryLookup): void {
+    this.#boundaries.addLookedUp(baseOffsetOf(batch, 0), lastOffsetOf(batch, 0) + 1)
+    if (isFollowerLogEnd && isSplittable(batch, position)) this.#boundaries.addLookedUp(position, position + 1)
   }
 
   #requestRead(request: PendingRead): void {
     if (this.#pendingReads.some(({ from }) => from === request.from)) return
     if (this.#pendingReads.length < PENDING_READS_MAX) this.#pendingReads.push(request)
-    if (!this.#loading) this.#loadNext()
+    if (!this.#isLoading) this.#loadNext()
   }
 
   #loadNext(): void {
     const request = this.#pendingReads[0]
-    this.#loading = request !== undefined
+    this.#isLoading = request !== undefined
     if (request === undefined) return
-    const { delayMs } = this.#catchUp
+    const { delayMs } = this.#catchUpThrottle
     if (delayMs > 0) {
       this.#clock.schedule(delayMs, () => this.#loadNext())
       return
@@ -221,9 +221,9 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     try {
       const endOffset: Offset = toOffset(Math.min(to, this.endPosition()))
       const { bytes, sizeBytes } = await this.#log.read(toOffset(from), endOffset, maxBytes)
-      this.#catchUp.spend(sizeBytes)
+      this.#catchUpThrottle.spend(sizeBytes)
       this.#dropPagesAfterCompaction()
-      this.#pages.add(beginAt(from, entriesIn(bytes)).filter(({ end }) => end <= this.#truncatedWhileLoading))
+      this.#pages.add(entriesStartingAt(from, entriesIn(bytes)).filter(({ end }) => end <= this.#truncatedWhileLoading))
     } catch (error) {
       // Retention or a truncation removed the entries during the read. The Raft core retries.
       if (!(error instanceof LogOffsetOutOfRangeError || error instanceof LogClosedError)) throw error
@@ -236,14 +236,14 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
 /** A position that Raft rounds down to a boundary. */
 export interface BoundaryLookup {
   readonly position: Position
-  /** Whether a follower's log ends here. It is sent the entries that follow, so a merged batch must be split. */
-  readonly isEnd: boolean
+  /** Whether a follower's log ends here. Replication continues from here, so a merged batch must be split. */
+  readonly isFollowerLogEnd: boolean
 }
 
 const NONE: readonly BoundaryLookup[] = []
 
-const endAt = (position: Position): BoundaryLookup => ({ position, isEnd: true })
-const at = (position: Position): BoundaryLookup => ({ position, isEnd: false })
+const logEndLookup = (position: Position): BoundaryLookup => ({ position, isFollowerLogEnd: true })
+const lookupAt = (position: Position): BoundaryLookup => ({ position, isFollowerLogEnd: false })
 
 /**
  * Positions that the node will round to a batch boundary when it handles the message; usually none.
@@ -261,17 +261,17 @@ export function positionsToLookUp(
       // Usually the append continues at the end. Committed entries are never compared.
       return message.prev >= node.endPosition || message.prev < node.commit ? NONE : lookupsForAppend(message, storage)
     case 'append-accepted':
-      return message.end >= node.endPosition ? NONE : [endAt(message.end)]
+      return message.end >= node.endPosition ? NONE : [logEndLookup(message.end)]
     case 'append-rejected':
       // The position at which the logs may match, and the last boundary before the rejected position.
-      return [endAt(message.hint), at(Math.max(0, Math.min(message.prev, node.endPosition) - 1))]
+      return [logEndLookup(message.hint), lookupAt(Math.max(0, Math.min(message.prev, node.endPosition) - 1))]
     case 'snapshot':
-      return [at(message.snapshot.position)]
+      return [lookupAt(message.snapshot.position)]
     case 'vote-request':
     case 'pre-vote-request':
     case 'vote-response':
     case 'pre-vote-response':
-      return message.commit > node.commit ? [at(message.commit)] : NONE
+      return message.commit > node.commit ? [lookupAt(message.commit)] : NONE
     default:
       return NONE
   }
@@ -281,5 +281,5 @@ export function positionsToLookUp(
 function lookupsForAppend({ prev, entries }: AppendMessage<Buffer>, storage: RaftStorage): readonly BoundaryLookup[] {
   const end = storage.endPosition()
   const differing = entries.find((entry) => entry.end > end || storage.termAt(entry.end) !== entry.term)
-  return differing === undefined ? [at(prev)] : [at(prev), at(differing.base)]
+  return differing === undefined ? [lookupAt(prev)] : [lookupAt(prev), lookupAt(differing.base)]
 }

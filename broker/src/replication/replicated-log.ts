@@ -9,7 +9,7 @@ import type { StratalogError } from '@stratalog/proto'
 export interface ReplicatedLog {
   /** Whether this replica is the leader and has committed an entry of its own term, so it knows the commit position. */
   readonly isLeader: boolean
-  /** Broker id; null if unknown. */
+  /** The leader's broker id; null if unknown. */
   readonly leaderId: number | null
   /** The Raft term; 0 if there has never been a leader. */
   readonly leaderEpoch: number
@@ -30,7 +30,7 @@ export interface ReplicatedLog {
    */
   read(from: number, maxBytes: number): Promise<LogRead>
 
-  /** Deletes records below `offset`, a committed batch boundary. Errors: those of the disk. */
+  /** Deletes records below `offset`, a committed batch boundary. Rejects on a disk error. */
   trimTo(offset: number): Promise<void>
 
   /**
@@ -58,8 +58,8 @@ export interface PendingAppend {
   /** The position of the batch in the log; null if it was rejected. */
   readonly position: { readonly endOffset: number; readonly leaderEpoch: number } | null
   /**
-   * Rejects with a StratalogError if the batch was rejected, or if its outcome is unknown and it may still be
-   * committed.
+   * Resolves when the batch is committed. Rejects with a StratalogError if the batch was rejected, or if its outcome is
+   * unknown and it may still be committed.
    */
   readonly committed: Promise<void>
 }

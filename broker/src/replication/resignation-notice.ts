@@ -31,7 +31,7 @@ export class ResignationNotice {
     this.#transport = transport
   }
 
-  /** Repeats the notice until {@link stop}. */
+  /** Sends the notice, and repeats it until {@link stop}. */
   send(failed: FailedLeader): void {
     const { group, nodeId: from, term, members } = failed
     for (const to of members) {

@@ -40,19 +40,19 @@ export class BufferPool {
   /** Returns an uninitialized buffer of at least `bytes`. */
   take(bytes: number): Buffer {
     this.#wasUsed = true
-    const size = sizeClassOf(bytes)
-    const buffer = this.#free[size]?.pop()
+    const sizeClass = sizeClassOf(bytes)
+    const buffer = this.#free[sizeClass]?.pop()
     if (buffer === undefined) return Buffer.allocUnsafeSlow(capacityOf(bytes))
     this.#keptBytes -= buffer.length
     return buffer
   }
 
-  /** @param buffer a whole buffer from {@link take} that is no longer in use. */
+  /** Returns a buffer to the pool. It must be a whole buffer from {@link take} that is no longer in use. */
   release(buffer: Buffer): void {
     if (this.#keptBytes + buffer.length > this.#keptBytesMax) return
-    const size = sizeClassOf(buffer.length)
-    this.#free[size] ??= []
-    this.#free[size].push(buffer)
+    const sizeClass = sizeClassOf(buffer.length)
+    this.#free[sizeClass] ??= []
+    this.#free[sizeClass].push(buffer)
     this.#keptBytes += buffer.length
     if (!this.#isIdleCheckScheduled) this.#scheduleIdleCheck()
   }

@@ -6,9 +6,9 @@ import { ByteBudget } from './byte-budget.ts'
 test('a budget is exhausted at its limit, and all waiters are woken once when it falls to half', () => {
   const budget = new ByteBudget(100)
   budget.acquire(99)
-  assert.equal(budget.isOver, false)
+  assert.equal(budget.isExhausted, false)
   budget.acquire(1)
-  assert.equal(budget.isOver, true)
+  assert.equal(budget.isExhausted, true)
   const woken: string[] = []
   budget.onHalfFree(() => woken.push('a'))
   budget.onHalfFree(() => woken.push('b'))

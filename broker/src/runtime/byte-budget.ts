@@ -29,8 +29,8 @@ export class ByteBudget {
   }
 
   /** Whether this budget or its parent has reached its limit. */
-  get isOver(): boolean {
-    return this.#isFull || (this.#parent?.isOver ?? false)
+  get isExhausted(): boolean {
+    return this.#isFull || (this.#parent?.isExhausted ?? false)
   }
 
   acquire(bytes: number): void {
@@ -51,7 +51,7 @@ export class ByteBudget {
 
   /**
    * Calls `wake` once, when the exceeded budget (this one or its parent) falls to half of its limit. Call it only while
-   * {@link isOver}.
+   * {@link isExhausted}.
    */
   onHalfFree(wake: () => void): void {
     if (this.#isFull || this.#parent === null) {

@@ -2,7 +2,9 @@
 import { Histogram } from './histogram.ts'
 
 /** Bucket bounds in seconds. There are fewer buckets than by default, because each operation has its own histogram. */
-const CALL_SECONDS: readonly number[] = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
+const LATENCY_BUCKETS_SECONDS: readonly number[] = [
+  0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
+]
 
 export class CallMeter {
   readonly protocol: string
@@ -12,7 +14,7 @@ export class CallMeter {
   /**
    * The latency histogram. It is created at the first call, because most operations are never used on a given broker.
    */
-  #times: Histogram | null = null
+  #latencies: Histogram | null = null
   #errors: Map<string, number> | null = null
 
   constructor(protocol: string, operation: string) {
@@ -20,8 +22,8 @@ export class CallMeter {
     this.operation = operation
   }
 
-  get times(): Histogram | null {
-    return this.#times
+  get latencies(): Histogram | null {
+    return this.#latencies
   }
 
   /** Error counts by code. One call may have several errors. */
@@ -31,15 +33,15 @@ export class CallMeter {
 
   /** Records the duration of a completed call. */
   ended(seconds: number): void {
-    this.#times ??= new Histogram(CALL_SECONDS)
-    this.#times.observe(seconds)
+    this.#latencies ??= new Histogram(LATENCY_BUCKETS_SECONDS)
+    this.#latencies.observe(seconds)
   }
 
   /**
    * Counts an error.
    * @param code must come from a fixed set, because each code gets its own counter.
    */
-  failed(code: string): void {
+  recordError(code: string): void {
     this.#errors ??= new Map()
     this.#errors.set(code, (this.#errors.get(code) ?? 0) + 1)
   }

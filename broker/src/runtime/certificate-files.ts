@@ -32,8 +32,8 @@ export interface CertificateFilesOptions {
   /** The advertised DNS names and addresses. Clients reject a certificate that lacks them. */
   readonly hosts?: readonly string[]
   /**
-   * An additional check of the certificate. Returns null if it passes. Otherwise returns the predicate of an error
-   * message whose subject is the file's setting and path.
+   * An additional check of the certificate. Returns null if it passes. Otherwise returns the text that follows the
+   * file's setting and path in the error message.
    */
   readonly defectOf?: (certificate: X509Certificate) => string | null
   readonly clock: Pick<Clock, 'nowMs' | 'every'>
@@ -117,16 +117,16 @@ export class CertificateFiles {
     const { paths, hosts = [], clock } = this.#options
     const { setting, path } = paths.cert
     const name = `certificate of ${setting} (${path})`
-    const leftDays = Math.floor((this.#current.expiresAtMs - clock.nowMs()) / DAY_MS)
+    const daysLeft = Math.floor((this.#current.expiresAtMs - clock.nowMs()) / DAY_MS)
     const expiry = new Date(this.#current.expiresAtMs).toISOString().slice(0, 10)
     return [
       ...(this.#reloadError === null ? [] : [`it keeps using its old TLS certificate: ${this.#reloadError}`]),
-      ...(leftDays < 0 ? [`its ${name} expired on ${expiry}, and clients refuse it: replace the file`] : []),
-      ...(leftDays >= 0 && leftDays < WARNING_DAYS
-        ? [`its ${name} expires in ${leftDays} days, on ${expiry}: replace the file`]
+      ...(daysLeft < 0 ? [`its ${name} expired on ${expiry}, and clients refuse it: replace the file`] : []),
+      ...(daysLeft >= 0 && daysLeft < WARNING_DAYS
+        ? [`its ${name} expires in ${daysLeft} days, on ${expiry}: replace the file`]
         : []),
       ...hosts
-        .filter((host) => !coversHost(this.#current.own, host))
+        .filter((host) => !coversHost(this.#current.leaf, host))
         .map((host) => `its ${name} is not valid for the advertised host ${host}, so clients will reject it`),
     ]
   }
@@ -163,7 +163,7 @@ export class CertificateFiles {
 
 function check(contents: TlsFileContents, { defectOf }: CertificateFilesOptions): CheckedCertificate {
   const checked = checkCertificate(contents)
-  const defect = defectOf?.(checked.own) ?? null
+  const defect = defectOf?.(checked.leaf) ?? null
   if (defect !== null) throw new StartupError('CERTIFICATE_UNUSABLE', `${contents.cert.name} ${defect}`)
   return checked
 }

@@ -2,7 +2,7 @@
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EventLog } from './event-log.ts'
 
-/** @param during the failed operation: a method path or a description. */
+/** Converts an error. `during` names the failed operation, as a method path or a description. */
 export type ErrorConverter = (error: unknown, during: string) => StratalogError
 
 /**

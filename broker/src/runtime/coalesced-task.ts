@@ -4,7 +4,7 @@ export class CoalescedTask {
   readonly #inFlightMax: number
   /** Runs in flight, in start order. */
   readonly #inFlight = new Set<Promise<void>>()
-  #next: Promise<void> | null = null
+  #queuedRun: Promise<void> | null = null
 
   constructor(work: () => Promise<void>, inFlightMax = 1) {
     this.#work = work
@@ -19,14 +19,14 @@ export class CoalescedTask {
   run(): Promise<void> {
     if (this.#inFlight.size < this.#inFlightMax) return this.#begin()
     const begin = (): Promise<void> => this.#begin()
-    this.#next ??= Promise.race(this.#inFlight).then(begin, begin)
-    return this.#next
+    this.#queuedRun ??= Promise.race(this.#inFlight).then(begin, begin)
+    return this.#queuedRun
   }
 
   #begin(): Promise<void> {
     const done = this.#work()
     this.#inFlight.add(done)
-    this.#next = null
+    this.#queuedRun = null
     const end = (): void => {
       this.#inFlight.delete(done)
     }

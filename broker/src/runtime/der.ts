@@ -79,10 +79,10 @@ export function readElements(bytes: Buffer): DerElement[] {
   const elements: DerElement[] = []
   for (let position = 0; position < bytes.length; ) {
     const tag = bytes.readUInt8(position)
-    const short = bytes.readUInt8(position + 1)
-    const lengthBytes = short < 0x80 ? 0 : short & 0x7f
+    const firstLengthByte = bytes.readUInt8(position + 1)
+    const lengthBytes = firstLengthByte < 0x80 ? 0 : firstLengthByte & 0x7f
     const start = position + 2 + lengthBytes
-    const end = start + (lengthBytes === 0 ? short : bytes.readUIntBE(position + 2, lengthBytes))
+    const end = start + (lengthBytes === 0 ? firstLengthByte : bytes.readUIntBE(position + 2, lengthBytes))
     if (end > bytes.length) throw new RangeError(`an element of ${end - start} bytes is truncated`)
     elements.push({ tag, content: bytes.subarray(start, end), bytes: bytes.subarray(position, end) })
     position = end

@@ -110,7 +110,7 @@ export class FetchMemory {
     return otherBytes + totalBytes <= limitBytes / 2 || totalBytes <= this.smallResponseBytes
   }
 
-  /** @param bytes negative to free memory. */
+  /** Adds `bytes` to the memory in use. A negative value frees memory and admits waiting readers. */
   charge(bytes: number): void {
     this.#usedBytes += bytes
     invariant(this.#usedBytes >= 0, () => `${-this.#usedBytes} bytes were released twice`)
@@ -121,7 +121,7 @@ export class FetchMemory {
     return ++this.#lastTicket
   }
 
-  /** `waiter.admit` must charge its bytes synchronously, and may be called before this returns. */
+  /** Queues a reader. `waiter.admit` must charge its bytes synchronously, and may be called before this returns. */
   enqueue(waiter: Waiter): void {
     const index = this.#waiters.findLastIndex(({ ticket }) => ticket <= waiter.ticket) + 1
     this.#waiters.splice(index, 0, waiter)
@@ -161,14 +161,17 @@ export class FetchMemory {
   }
 
   #closeStalled(): void {
-    const oldest = new Map<FetchAccount, number>()
-    for (const [reservation, checks] of this.#sending) {
-      this.#sending.set(reservation, checks + 1)
-      oldest.set(reservation.account, Math.max(checks + 1, oldest.get(reservation.account) ?? 0))
+    const oldestCheckCounts = new Map<FetchAccount, number>()
+    for (const [reservation, checkCount] of this.#sending) {
+      this.#sending.set(reservation, checkCount + 1)
+      oldestCheckCounts.set(
+        reservation.account,
+        Math.max(checkCount + 1, oldestCheckCounts.get(reservation.account) ?? 0),
+      )
     }
-    for (const [account, checks] of oldest) {
-      const stalledChecks = Math.min(checks, account.checkProgress())
-      if (stalledChecks >= STALLED_CHECKS_MAX || checks >= SENDING_CHECKS_MAX) account.onStall()
+    for (const [account, checkCount] of oldestCheckCounts) {
+      const stalledChecks = Math.min(checkCount, account.checkProgress())
+      if (stalledChecks >= STALLED_CHECKS_MAX || checkCount >= SENDING_CHECKS_MAX) account.onStall()
     }
   }
 }
@@ -176,7 +179,7 @@ export class FetchMemory {
 /** One connection's usage of a {@link FetchMemory}. */
 export class FetchAccount {
   readonly memory: FetchMemory
-  /** Must close the connection, which releases its reservations. */
+  /** Called when the client has stalled. Must close the connection, which releases its reservations. */
   readonly onStall: () => void
   /**
    * The queue position of the connection's last wait, if that wait timed out. The next wait resumes at this position,

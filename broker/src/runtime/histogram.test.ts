@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
-import { Histogram, REQUEST_SECONDS } from './histogram.ts'
+import { DEFAULT_BUCKETS_SECONDS, Histogram } from './histogram.ts'
 
 test('a duration is counted in the first bucket whose upper bound it does not exceed', () => {
   const histogram = new Histogram([1, 2, 5])
@@ -44,9 +44,9 @@ test('property: merged histograms are those of all durations, and quantiles are 
       const sorted = [...one, ...other].sort((a, b) => a - b)
       assert.equal(merged.count, sorted.length)
       const exact = sorted[Math.ceil(share * sorted.length) - 1]!
-      const bucket = REQUEST_SECONDS.findIndex((bound) => exact <= bound)
+      const bucket = DEFAULT_BUCKETS_SECONDS.findIndex((bound) => exact <= bound)
       const found = merged.quantile(share)!
-      assert.ok(found >= (REQUEST_SECONDS[bucket - 1] ?? 0) && found <= REQUEST_SECONDS[bucket]!)
+      assert.ok(found >= (DEFAULT_BUCKETS_SECONDS[bucket - 1] ?? 0) && found <= DEFAULT_BUCKETS_SECONDS[bucket]!)
     }),
   )
 })

@@ -6,7 +6,7 @@
 import { invariant } from '@stratalog/proto'
 
 /** Bucket bounds in seconds, ranging from a fast disk write to a request timeout. */
-export const REQUEST_SECONDS: readonly number[] = [
+export const DEFAULT_BUCKETS_SECONDS: readonly number[] = [
   0.00025, 0.0005, 0.001, 0.0015, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.015, 0.02, 0.03, 0.05, 0.075, 0.1, 0.15, 0.2,
   0.3, 0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 30,
 ]
@@ -19,7 +19,7 @@ export class Histogram {
   /** The sum of all observations, in seconds. */
   sum = 0
 
-  constructor(bounds: readonly number[] = REQUEST_SECONDS) {
+  constructor(bounds: readonly number[] = DEFAULT_BUCKETS_SECONDS) {
     this.bounds = bounds
     this.counts = new Float64Array(bounds.length + 1)
   }
@@ -58,8 +58,8 @@ export class Histogram {
   }
 
   /**
-   * Estimates the `fraction` quantile in seconds, by linear interpolation within its bucket. Values above the last bound
-   * count as that bound. Null if nothing was observed.
+   * Estimates the `fraction` quantile in seconds, by linear interpolation within its bucket. Values above the last
+   * bound count as that bound. Null if nothing was observed.
    */
   quantile(fraction: number): number | null {
     const { bounds, counts, count } = this

@@ -1,4 +1,4 @@
-/** Runs tasks of one key in order, those of different keys in parallel. A failed task does not stop later ones. */
+/** Runs tasks with the same key in order, and tasks with different keys in parallel. A failure stops no later task. */
 
 export class KeyedQueue {
   readonly #last = new Map<string, Promise<unknown>>()

@@ -7,7 +7,7 @@ export class Listeners {
   #listeners = NO_LISTENERS
 
   /**
-   * The listener must be cheap and must not throw.
+   * Adds a listener, which must be cheap and must not throw.
    * @returns a function that removes it.
    */
   add(listener: () => void): () => void {

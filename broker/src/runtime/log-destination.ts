@@ -16,7 +16,7 @@ import { isatty } from 'node:tty'
 const RETRY_MS = 1000
 /** How long an exiting process waits to write its last line, ms. */
 const LAST_LINE_WAIT_MS = 1000
-const LAST_LINE_PAUSE_MS = 10
+const LAST_LINE_RETRY_MS = 10
 
 const NEWLINE = 0x0a
 
@@ -32,9 +32,9 @@ export class LogDestination {
   readonly #notice: LossNotice
   #lostCount = 0
   #lastLostLine = ''
-  #reason = ''
+  #lastErrorCode = ''
   /** Set if part of a lost line was written, so that the next line must begin with a newline. */
-  #isTorn = false
+  #hasPartialLine = false
   #retry: NodeJS.Timeout | null = null
 
   /** @param to a file descriptor, or a path to append to. */
@@ -58,8 +58,8 @@ export class LogDestination {
   flushSync(): void {
     const pause = new Int32Array(new SharedArrayBuffer(4))
     const endMs = performance.now() + LAST_LINE_WAIT_MS
-    while (this.#lostCount > 0 && this.#reason === 'EAGAIN' && performance.now() < endMs) {
-      Atomics.wait(pause, 0, 0, LAST_LINE_PAUSE_MS)
+    while (this.#lostCount > 0 && this.#lastErrorCode === 'EAGAIN' && performance.now() < endMs) {
+      Atomics.wait(pause, 0, 0, LAST_LINE_RETRY_MS)
       if (!this.#tryWrite(this.#lastLostLine)) continue
       this.#lostCount--
       this.#reportLoss()
@@ -73,7 +73,7 @@ export class LogDestination {
    */
   #reportLoss(): boolean {
     if (this.#lostCount === 0) return true
-    if (!this.#tryWrite(this.#notice(this.#lostCount, this.#reason))) return false
+    if (!this.#tryWrite(this.#notice(this.#lostCount, this.#lastErrorCode))) return false
     this.#lostCount = 0
     this.#lastLostLine = ''
     if (this.#retry !== null) clearInterval(this.#retry)
@@ -82,18 +82,18 @@ export class LogDestination {
   }
 
   #tryWrite(line: string): boolean {
-    const bytes = Buffer.from(this.#isTorn ? `\n${line}` : line)
+    const bytes = Buffer.from(this.#hasPartialLine ? `\n${line}` : line)
     let written = 0
     try {
-      let taken: number
+      let bytesWrittenNow: number
       do {
-        taken = writeSync(this.#descriptor, bytes, written)
-        written += taken
-      } while (taken > 0 && written < bytes.length)
+        bytesWrittenNow = writeSync(this.#descriptor, bytes, written)
+        written += bytesWrittenNow
+      } while (bytesWrittenNow > 0 && written < bytes.length)
     } catch (error) {
-      this.#reason = (error as NodeJS.ErrnoException).code ?? String(error)
+      this.#lastErrorCode = (error as NodeJS.ErrnoException).code ?? String(error)
     }
-    if (written > 0) this.#isTorn = bytes[written - 1] !== NEWLINE
+    if (written > 0) this.#hasPartialLine = bytes[written - 1] !== NEWLINE
     return written === bytes.length
   }
 }

@@ -9,13 +9,13 @@ export async function runBounded<T>(
   task: (item: T) => Promise<void>,
 ): Promise<void> {
   const iterator = items[Symbol.iterator]()
-  let failed = false
+  let hasFailed = false
   const worker = async (): Promise<void> => {
-    for (let next = iterator.next(); !next.done && !failed; next = iterator.next()) {
+    for (let next = iterator.next(); !next.done && !hasFailed; next = iterator.next()) {
       try {
         await task(next.value)
       } catch (error) {
-        failed = true
+        hasFailed = true
         throw error
       }
     }

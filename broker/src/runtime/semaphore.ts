@@ -15,10 +15,10 @@ export class Semaphore {
   /** Tasks started so far. */
   runCount = 0
 
-  /** @param count >= 1. */
-  constructor(count: number, timed: TaskTimes | null = null) {
+  /** @param count the number of permits, at least 1. */
+  constructor(count: number, taskTimes: TaskTimes | null = null) {
     this.#freePermits = count
-    this.#taskTimes = timed
+    this.#taskTimes = taskTimes
   }
 
   /** Task durations; null if they are not measured. */
@@ -26,13 +26,13 @@ export class Semaphore {
     return this.#taskTimes?.times ?? null
   }
 
-  async run<T>(step: () => Promise<T>): Promise<T> {
+  async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#freePermits > 0) this.#freePermits--
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))
     this.runCount++
     const startMs = this.#taskTimes?.clock.monotonicMs() ?? 0
     try {
-      return await step()
+      return await task()
     } finally {
       this.#taskTimes?.times.observe((this.#taskTimes.clock.monotonicMs() - startMs) / 1000)
       // The permit passes directly to the next waiter, so that a new task cannot overtake it.
@@ -45,12 +45,12 @@ export class Semaphore {
 
 /** Runs asynchronous tasks one after another. A failed task does not stop later ones. */
 export class SerialQueue {
-  /** Null before the first task. */
+  /** Resolves when the most recently added task has settled; null before the first task. */
   #last: Promise<unknown> | null = null
 
-  /** Settles as `step` does. */
-  run<T>(step: () => Promise<T>): Promise<T> {
-    const result = (this.#last ?? Promise.resolve()).then(step)
+  /** Runs `task` after all earlier tasks, and settles as it does. */
+  run<T>(task: () => Promise<T>): Promise<T> {
+    const result = (this.#last ?? Promise.resolve()).then(task)
     this.#last = result.catch(() => undefined)
     return result
   }

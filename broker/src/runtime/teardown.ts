@@ -3,7 +3,7 @@ import type { EventLog } from './event-log.ts'
 
 export class Teardown {
   readonly #logger: EventLog
-  readonly #steps: Array<{ readonly what: string; readonly undo: () => void | Promise<void> }> = []
+  readonly #steps: Array<{ readonly description: string; readonly undo: () => void | Promise<void> }> = []
 
   constructor(logger: EventLog) {
     this.#logger = logger
@@ -11,19 +11,19 @@ export class Teardown {
 
   /**
    * Adds a step, which runs before all steps that were added earlier.
-   * @param what names the step in the log.
+   * @param description names the step in the log.
    */
-  add(what: string, undo: () => void | Promise<void>): void {
-    this.#steps.push({ what, undo })
+  add(description: string, undo: () => void | Promise<void>): void {
+    this.#steps.push({ description, undo })
   }
 
-  /** Each step runs once, however often this is called. */
+  /** Runs the steps. Each runs only once, however often this is called. */
   async run(): Promise<void> {
-    for (const { what, undo } of this.#steps.splice(0).reverse()) {
+    for (const { description, undo } of this.#steps.splice(0).reverse()) {
       try {
         await undo()
       } catch (error) {
-        this.#logger.error({ err: error }, `could not stop cleanly: ${what}`)
+        this.#logger.error({ err: error }, `could not stop cleanly: ${description}`)
       }
     }
   }

@@ -17,9 +17,9 @@ export class TickLoop {
   readonly intervalMs: number
   readonly clock: Clock
   readonly #members = new Set<Tickable>()
-  #cancel: (() => void) | null = null
+  #cancelTimer: (() => void) | null = null
   /** Time of the next tick, in `Clock.monotonicMs`. */
-  #nextMs = 0
+  #nextTickAtMs = 0
 
   /** @param intervalMs > 0. */
   constructor(clock: Clock, intervalMs: number) {
@@ -34,15 +34,15 @@ export class TickLoop {
   /** Ticks `member` from the next interval on until its `tick` returns false. Adding it twice has no effect. */
   add(member: Tickable): void {
     this.#members.add(member)
-    if (this.#cancel === null) this.#start()
+    if (this.#cancelTimer === null) this.#start()
   }
 
   /** Schedules the next tick within `ms`. Later ticks follow at the usual interval. */
   tickWithin(ms: number): void {
-    if (this.#cancel === null || this.#nextMs <= this.clock.monotonicMs() + ms) return
-    this.#cancel()
-    this.#nextMs = this.clock.monotonicMs() + ms
-    this.#cancel = this.clock.schedule(ms, () => {
+    if (this.#cancelTimer === null || this.#nextTickAtMs <= this.clock.monotonicMs() + ms) return
+    this.#cancelTimer()
+    this.#nextTickAtMs = this.clock.monotonicMs() + ms
+    this.#cancelTimer = this.clock.schedule(ms, () => {
       this.#start()
       this.#tick()
     })
@@ -54,18 +54,18 @@ export class TickLoop {
 
   stop(): void {
     this.#members.clear()
-    this.#cancel?.()
-    this.#cancel = null
+    this.#cancelTimer?.()
+    this.#cancelTimer = null
   }
 
   #start(): void {
-    this.#nextMs = this.clock.monotonicMs() + this.intervalMs
-    this.#cancel = this.clock.every(this.intervalMs, () => this.#tick())
+    this.#nextTickAtMs = this.clock.monotonicMs() + this.intervalMs
+    this.#cancelTimer = this.clock.every(this.intervalMs, () => this.#tick())
   }
 
   #tick(): void {
     const nowMs = this.clock.monotonicMs()
-    this.#nextMs = nowMs + this.intervalMs
+    this.#nextTickAtMs = nowMs + this.intervalMs
     for (const member of this.#members) {
       if (!member.tick(nowMs)) this.#members.delete(member)
     }

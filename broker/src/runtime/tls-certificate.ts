@@ -15,7 +15,7 @@ export interface TlsCertificate {
 
 export interface CheckedCertificate extends TlsCertificate {
   /** The endpoint's own certificate, which is the first in the chain. */
-  readonly own: X509Certificate
+  readonly leaf: X509Certificate
   /** The earliest expiry in the endpoint's certificate chain, ms since 1970. */
   readonly expiresAtMs: number
   readonly validFromMs: number
@@ -43,16 +43,16 @@ const PRIVATE_KEY = /-----BEGIN ([A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END ([A-Z
  */
 export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCertificate {
   const chain = readCertificates(cert)
-  const [own, ...authorities] = chain as [X509Certificate, ...X509Certificate[]]
+  const [leaf, ...authorities] = chain as [X509Certificate, ...X509Certificate[]]
   const privateKey = readKey(key)
-  if (!own.checkPrivateKey(privateKey)) {
+  if (!leaf.checkPrivateKey(privateKey)) {
     throw unusable(key, `is not the key of the first certificate in ${cert.name}: use a matching certificate and key`)
   }
-  if (authorities.length > 0 && !authorities.some((authority) => isIssuedBy(own, authority))) {
+  if (authorities.length > 0 && !authorities.some((authority) => isIssuedBy(leaf, authority))) {
     throw unusable(cert, 'has further certificates, but not the one that issued the first: put it second')
   }
   const checked: CheckedCertificate = {
-    own,
+    leaf,
     cert: pemOf(chain),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
     ca: ca === null ? undefined : pemOf(readCertificates(ca)),

@@ -14,14 +14,14 @@ export class TokenBucket {
   readonly #clock: Pick<Clock, 'nowMs'>
   readonly #bytesPerSecond: Live<number>
   #tokens: number
-  #refilledMs: number
+  #refilledAtMs: number
 
   /** @param bytesPerSecond 0 for no limit. */
   constructor(clock: Pick<Clock, 'nowMs'>, bytesPerSecond: Live<number>) {
     this.#clock = clock
     this.#bytesPerSecond = bytesPerSecond
     this.#tokens = this.#bytesPerMs * BURST_MS
-    this.#refilledMs = clock.nowMs()
+    this.#refilledAtMs = clock.nowMs()
   }
 
   /** ms to wait before spending; 0 if tokens are left. */
@@ -32,7 +32,7 @@ export class TokenBucket {
     return this.#tokens > 0 ? 0 : Math.max(1, Math.ceil(-this.#tokens / bytesPerMs))
   }
 
-  /** `bytes` may exceed the remaining tokens. */
+  /** Takes `bytes` tokens from the bucket, even if fewer remain. */
   spend(bytes: number): void {
     const bytesPerMs = this.#bytesPerMs
     if (bytesPerMs === Number.POSITIVE_INFINITY) return
@@ -48,8 +48,8 @@ export class TokenBucket {
   #refill(bytesPerMs: number): void {
     const nowMs = this.#clock.nowMs()
     // Setting the clock back must not remove tokens.
-    const elapsedMs = Math.max(0, nowMs - this.#refilledMs)
-    this.#refilledMs = nowMs
+    const elapsedMs = Math.max(0, nowMs - this.#refilledAtMs)
+    this.#refilledAtMs = nowMs
     this.#tokens = Math.min(bytesPerMs * BURST_MS, this.#tokens + elapsedMs * bytesPerMs)
   }
 }

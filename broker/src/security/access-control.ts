@@ -105,11 +105,17 @@ export class AccessControl {
     type: ResourceType,
     name: string,
   ): StratalogError | null {
-    return this.isEnabled ? this.refusalUnlessAny(caller, [{ operation, type, name }]) : null
+    return this.isEnabled ? this.authorizationErrorUnlessAny(caller, [{ operation, type, name }]) : null
   }
 
-  /** Like {@link authorizationError}, but any one of the alternatives suffices. The error and the audit log name the last one. */
-  refusalUnlessAny(caller: AccessCaller, alternatives: readonly RequiredPermission[]): StratalogError | null {
+  /**
+   * Like {@link authorizationError}, but any one of the alternatives suffices. The error and the audit log name the
+   * last one.
+   */
+  authorizationErrorUnlessAny(
+    caller: AccessCaller,
+    alternatives: readonly RequiredPermission[],
+  ): StratalogError | null {
     const { rights, audit } = this.#options
     const { mode } = rights
     if (mode === 'off') return null
@@ -129,8 +135,8 @@ export class AccessControl {
   }
 
   /**
-   * Asserts a permission that the whole call needs. An open call is revoked if it loses the permission. Errors: those
-   * of {@link authorizationError}.
+   * Asserts a permission that the whole call needs. An open call is revoked if it loses the permission. Throws the
+   * error from {@link authorizationError}.
    */
   assert(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): void {
     const error = this.authorizationError(caller, operation, type, name)
@@ -177,8 +183,8 @@ export class AccessControl {
     if (name === null) return rules.decideAny({ principal, address }, operation, type)
     // The length prefix keeps keys unambiguous, because names can contain any character.
     const key = `${operation} ${type} ${address} ${principal.length} ${principal}${name}`
-    const known = this.#decisions.get(key)
-    if (known !== undefined) return known
+    const cached = this.#decisions.get(key)
+    if (cached !== undefined) return cached
     const decision = rules.decide({ principal, address }, operation, { type, name })
     if (this.#decisions.size >= DECISIONS_MAX) this.#decisions.clear()
     this.#decisions.set(key, decision)
@@ -215,8 +221,8 @@ function authorizationError(
   type: ResourceType,
   name: string | null,
 ): StratalogError {
-  const one = name === null ? `any ${type}` : `${type} ${JSON.stringify(name)}`
-  const text = `${principal} has no right to ${operation} ${type === 'cluster' ? 'the cluster' : one}`
+  const resource = name === null ? `any ${type}` : `${type} ${JSON.stringify(name)}`
+  const text = `${principal} has no right to ${operation} ${type === 'cluster' ? 'the cluster' : resource}`
   return new StratalogError(ERRORS[type], text, type === 'topic' && name !== null ? { topic: name } : {})
 }
 

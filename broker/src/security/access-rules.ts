@@ -36,7 +36,7 @@ export interface AccessSettings {
   readonly allowsWithoutRules: boolean
 }
 
-const EVERY_NAME = '*'
+const WILDCARD_NAME = '*'
 const WILDCARD_PRINCIPAL = 'User:*'
 /** Maps an allowed operation to the operation that it implies. */
 const IMPLIED: Partial<Record<Operation | 'all', Operation>> = {
@@ -53,7 +53,7 @@ const NO_RULE: Decision = { isAllowed: false, by: null }
 
 /** The rules for one resource type, indexed by pattern. */
 class RulesOfType {
-  readonly everyName: AccessRule[] = []
+  readonly wildcardRules: AccessRule[] = []
   readonly byName = new Map<string, AccessRule[]>()
   readonly byPrefix = new Map<string, AccessRule[]>()
   /** The distinct lengths of all prefixes. */
@@ -61,7 +61,7 @@ class RulesOfType {
 
   add(rule: AccessRule): void {
     const { pattern, name } = rule
-    if (pattern === 'literal' && name === EVERY_NAME) this.everyName.push(rule)
+    if (pattern === 'literal' && name === WILDCARD_NAME) this.wildcardRules.push(rule)
     else if (pattern === 'literal') push(this.byName, name, rule)
     else {
       push(this.byPrefix, name, rule)
@@ -71,7 +71,7 @@ class RulesOfType {
 
   /** Yields the rules whose pattern matches the name, regardless of their principal. */
   *matching(name: string): Generator<AccessRule> {
-    yield* this.everyName
+    yield* this.wildcardRules
     yield* this.byName.get(name) ?? []
     yield* this.prefixesOf(name)
   }
@@ -90,9 +90,9 @@ export class AccessRules {
   constructor(rules: Iterable<AccessRule>, settings: AccessSettings) {
     this.#settings = settings
     for (const rule of rules) {
-      const known = this.#byType.get(rule.resourceType) ?? new RulesOfType()
-      this.#byType.set(rule.resourceType, known)
-      known.add(rule)
+      const rulesOfType = this.#byType.get(rule.resourceType) ?? new RulesOfType()
+      this.#byType.set(rule.resourceType, rulesOfType)
+      rulesOfType.add(rule)
     }
   }
 
@@ -112,8 +112,8 @@ export class AccessRules {
   }
 
   /**
-   * Whether the caller may perform the operation on some resource of the type: an allow rule exists that no deny rule
-   * covers.
+   * Whether the caller may perform the operation on some resource of the type: there is an allow rule that no deny rule
+   * overrides.
    */
   decideAny(caller: Caller, operation: Operation, type: ResourceType): Decision {
     const { superUsers, allowsWithoutRules } = this.#settings
@@ -121,17 +121,17 @@ export class AccessRules {
     const rules = this.#byType.get(type)
     const denies = (rule: AccessRule): boolean => rule.permission === 'deny' && appliesTo(rule, caller, operation)
     const allows = (rule: AccessRule): boolean => rule.permission === 'allow' && appliesTo(rule, caller, operation)
-    const denying = rules?.everyName.find(denies)
+    const denying = rules?.wildcardRules.find(denies)
     if (denying !== undefined) return { isAllowed: false, by: denying }
-    if (allowsWithoutRules && (rules?.everyName ?? []).length === 0) return EVERYONE
+    if (allowsWithoutRules && (rules?.wildcardRules ?? []).length === 0) return EVERYONE
     if (rules === undefined) return NO_RULE
-    const isCovered = ({ pattern, name }: AccessRule): boolean => {
+    const isOverriddenByDeny = ({ pattern, name }: AccessRule): boolean => {
       for (const rule of rules.prefixesOf(name)) if (denies(rule)) return true
       return pattern === 'literal' && (rules.byName.get(name) ?? []).some(denies)
     }
-    for (const rule of rules.everyName) if (allows(rule)) return { isAllowed: true, by: rule }
+    for (const rule of rules.wildcardRules) if (allows(rule)) return { isAllowed: true, by: rule }
     for (const list of [...rules.byName.values(), ...rules.byPrefix.values()]) {
-      for (const rule of list) if (allows(rule) && !isCovered(rule)) return { isAllowed: true, by: rule }
+      for (const rule of list) if (allows(rule) && !isOverriddenByDeny(rule)) return { isAllowed: true, by: rule }
     }
     return NO_RULE
   }

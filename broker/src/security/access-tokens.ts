@@ -59,7 +59,7 @@ export class AccessTokens {
     return (await this.#keys?.verify(token, this.#options, this.#options.clock.nowMs())) ?? NO_KEYS
   }
 
-  /** Concurrent callers share one read. Never rejects. */
+  /** Reads the issuer's keys. Concurrent callers share one read. Never rejects. */
   #readKeys(): Promise<void> {
     const { readKeys, clock, logger } = this.#options
     const read = async (): Promise<void> => {
@@ -82,14 +82,14 @@ export class AccessTokens {
 }
 
 const SEPARATOR = '\u0001'
-const FIELD = 'auth='
+const AUTH_FIELD_PREFIX = 'auth='
 
 /** Reads `n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]^A`. Errors: AuthenticationError. */
 export function readTokenMessage(message: Buffer): { readonly token: string; readonly authorizationId: string } {
   const text = message.toString()
   const [head = '', ...pairs] = text.split(SEPARATOR)
   const header = /^n,(?:a=([^,]*))?,$/.exec(head)
-  const value = pairs.find((pair) => pair.startsWith(FIELD))?.slice(FIELD.length) ?? ''
+  const value = pairs.find((pair) => pair.startsWith(AUTH_FIELD_PREFIX))?.slice(AUTH_FIELD_PREFIX.length) ?? ''
   const token = /^bearer +([\w.-]+)$/i.exec(value)?.[1]
   if (header === null || token === undefined || !text.endsWith(SEPARATOR + SEPARATOR)) {
     throw new AuthenticationError('Authentication failed: the message of OAUTHBEARER is malformed')

@@ -4,7 +4,10 @@ import { StratalogError } from '@stratalog/proto'
 
 export const EVERY_ADDRESS = '*'
 
-/** Addresses are compared as numbers: `::1` is `0:0:0:0:0:0:0:1`, and `::ffff:10.0.0.1` is `10.0.0.1`. */
+/**
+ * A parsed host pattern. Addresses are compared as numbers: `::1` is `0:0:0:0:0:0:0:1`, and `::ffff:10.0.0.1` is
+ * `10.0.0.1`.
+ */
 export class AddressPattern {
   /** The original text. */
   readonly text: string

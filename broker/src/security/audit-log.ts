@@ -26,7 +26,7 @@ export class AuditLog {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   readonly #logger: Pick<EventLog, 'info'>
   /** Repeat count of each event, by its text. */
-  readonly #repeated = new Map<string, number>()
+  readonly #repeatCounts = new Map<string, number>()
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'schedule'>, logger: Pick<EventLog, 'info'>) {
     this.#clock = clock
@@ -34,25 +34,25 @@ export class AuditLog {
   }
 
   write({ event, details, ...caller }: AuditEvent): void {
-    const fields = shortened({ event, ...caller, ...details })
+    const fields = truncateStrings({ event, ...caller, ...details })
     const key = JSON.stringify(fields)
-    const count = this.#repeated.get(key)
+    const count = this.#repeatCounts.get(key)
     if (count !== undefined) {
-      this.#repeated.set(key, count + 1)
+      this.#repeatCounts.set(key, count + 1)
       return
     }
     this.#logger.info(fields, `audit: ${event}`)
-    if (this.#repeated.size >= EVENTS_MAX) return
-    this.#repeated.set(key, 0)
+    if (this.#repeatCounts.size >= EVENTS_MAX) return
+    this.#repeatCounts.set(key, 0)
     this.#clock.schedule(PERIOD_MS, () => {
-      const again = this.#repeated.get(key) ?? 0
-      this.#repeated.delete(key)
-      if (again > 0) this.#logger.info({ ...fields, count: again }, `audit: ${event}, again`)
+      const repeatCount = this.#repeatCounts.get(key) ?? 0
+      this.#repeatCounts.delete(key)
+      if (repeatCount > 0) this.#logger.info({ ...fields, count: repeatCount }, `audit: ${event}, again`)
     })
   }
 }
 
-function shortened(fields: Readonly<Record<string, string | number>>): Record<string, string | number> {
+function truncateStrings(fields: Readonly<Record<string, string | number>>): Record<string, string | number> {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [
       name,

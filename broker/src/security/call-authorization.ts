@@ -112,7 +112,7 @@ export function revocationOf({ authorization }: Revocable): StratalogError | nul
   return authorization?.revocation ?? null
 }
 
-/** Errors: the revocation of the call. */
+/** Throws the revocation error if the call has been revoked. */
 export function assertAuthorized(context: Revocable): void {
   const revocation = revocationOf(context)
   if (revocation !== null) throw revocation

@@ -18,7 +18,8 @@ export class CertificateNames {
   }
 
   /**
-   * @param certificate DER.
+   * Returns the principal that a client certificate authenticates.
+   * @param certificate in DER encoding.
    * @returns null if no rule matches or the result is empty.
    */
   principalOf(certificate: Buffer): Principal | null {

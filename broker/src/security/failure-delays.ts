@@ -1,5 +1,5 @@
 /**
- * Computes the delay of the response to a failed authentication. Pure.
+ * Computes the delay of the response to a failed authentication.
  *
  * Each failure adds 100 ms to a debt of the client's address, and the debt drains in real time. Debt above one second
  * is added to the delay, so an address with more than ten failures per second gets increasing delays.
@@ -17,7 +17,7 @@ const ADDRESSES_MAX = 10_000
 export class FailureDelays {
   readonly #delayMs: number
   /** The time at which each address's debt has drained. Ordered by the time of the last failure, oldest first. */
-  readonly #chargedUntilMs = new Map<string, number>()
+  readonly #debtDrainedAtMs = new Map<string, number>()
 
   /** @param delayMs the base delay, for an address that rarely fails. */
   constructor(delayMs: number) {
@@ -28,17 +28,17 @@ export class FailureDelays {
    * Records a failure.
    * @returns the delay of its response, in ms.
    */
-  failed(address: string, nowMs: number): number {
-    const chargedMs = Math.max(0, (this.#chargedUntilMs.get(address) ?? 0) - nowMs) + DEBT_PER_FAILURE_MS
-    const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, chargedMs - TOLERATED_DEBT_MS))
-    this.#chargedUntilMs.delete(address)
-    this.#chargedUntilMs.set(address, nowMs + Math.min(chargedMs, TOLERATED_DEBT_MS + DELAY_MS_MAX))
-    if (this.#chargedUntilMs.size > ADDRESSES_MAX) this.#evictOldest()
+  recordFailure(address: string, nowMs: number): number {
+    const debtMs = Math.max(0, (this.#debtDrainedAtMs.get(address) ?? 0) - nowMs) + DEBT_PER_FAILURE_MS
+    const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, debtMs - TOLERATED_DEBT_MS))
+    this.#debtDrainedAtMs.delete(address)
+    this.#debtDrainedAtMs.set(address, nowMs + Math.min(debtMs, TOLERATED_DEBT_MS + DELAY_MS_MAX))
+    if (this.#debtDrainedAtMs.size > ADDRESSES_MAX) this.#evictOldest()
     return this.#delayMs + waitMs
   }
 
   #evictOldest(): void {
-    const [oldest] = this.#chargedUntilMs.keys()
-    if (oldest !== undefined) this.#chargedUntilMs.delete(oldest)
+    const [oldest] = this.#debtDrainedAtMs.keys()
+    if (oldest !== undefined) this.#debtDrainedAtMs.delete(oldest)
   }
 }

@@ -6,7 +6,7 @@
  */
 import { createLocalJWKSet, errors, type JWK, type JWTPayload, type JWTVerifyOptions, jwtVerify } from 'jose'
 
-/** `Ed25519` is the fully specified name (RFC 9864) of `EdDSA` on that curve. */
+/** The accepted algorithms. `Ed25519` is the fully specified name (RFC 9864) of `EdDSA` on that curve. */
 export const TOKEN_ALGORITHMS: readonly string[] = [
   'RS256',
   'RS384',
@@ -30,7 +30,10 @@ export interface TokenRules {
   readonly clockSkewMs: number
 }
 
-/** `refusal` is the error message for the client. `isKeyUnknown` means that a newer key set might verify the token. */
+/**
+ * The result of verifying a token. If it is rejected, `refusal` is the error message for the client, and `isKeyUnknown`
+ * means that a newer key set might verify the token.
+ */
 export type TokenResult =
   | { readonly user: string; readonly expiresAtMs: number }
   | { readonly refusal: string; readonly isKeyUnknown?: boolean }
@@ -89,7 +92,7 @@ function publicPart(key: Readonly<Record<string, unknown>> | null): JWK {
   return Object.fromEntries(members.filter(([, value]) => typeof value === 'string'))
 }
 
-/** The checks that `jose` does not make. */
+/** Makes the checks that `jose` does not make, and returns the token's user and expiry if they pass. */
 function resultOfClaims(claims: JWTPayload, rules: TokenRules, nowMs: number): TokenResult {
   const user = claims[rules.userClaim]
   const expiresAtMs = claims.exp! * 1000

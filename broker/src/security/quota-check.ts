@@ -12,14 +12,14 @@ export type QuotaKey =
 interface KeyRule {
   /** The entity type that the quota applies to. */
   readonly entity: 'client' | 'address'
-  readonly isWhole: boolean
+  readonly mustBeInteger: boolean
 }
 
 const KEYS: Readonly<Record<QuotaKey, KeyRule>> = {
-  producer_byte_rate: { entity: 'client', isWhole: true },
-  consumer_byte_rate: { entity: 'client', isWhole: true },
-  controller_mutation_rate: { entity: 'client', isWhole: false },
-  connection_creation_rate: { entity: 'address', isWhole: true },
+  producer_byte_rate: { entity: 'client', mustBeInteger: true },
+  consumer_byte_rate: { entity: 'client', mustBeInteger: true },
+  controller_mutation_rate: { entity: 'client', mustBeInteger: false },
+  connection_creation_rate: { entity: 'address', mustBeInteger: true },
 }
 /** Exists in Kafka, but Stratalog does not measure request processing time per client. */
 const UNSUPPORTED_KEY = 'request_percentage'
@@ -36,15 +36,16 @@ export function checkQuota({ entity, key, value }: Quota): StratalogError | null
   if (!Object.hasOwn(KEYS, key)) {
     return invalid('key', `there is no quota ${JSON.stringify(key)}; there are ${Object.keys(KEYS).join(', ')}`)
   }
-  const { entity: wanted, isWhole } = KEYS[key as QuotaKey]
-  if (wanted === 'address' && entity.address === undefined) return invalid('key', `${key} is for addresses only`)
-  if (wanted === 'client' && entity.address !== undefined) {
+  const { entity: entityType, mustBeInteger } = KEYS[key as QuotaKey]
+  if (entityType === 'address' && entity.address === undefined) return invalid('key', `${key} is for addresses only`)
+  if (entityType === 'client' && entity.address !== undefined) {
     return invalid('key', `${key} is for users and client ids; an address can only have connection_creation_rate`)
   }
   // A quota of 0 would make the client wait indefinitely; use ACLs to block a client.
   if (!(value > 0 && value <= VALUE_MAX))
     return invalid('value', `${key} is ${value}; it must be above 0 and at most ${VALUE_MAX}`)
-  if (isWhole && !Number.isInteger(value)) return invalid('value', `${key} is ${value}; it must be a whole number`)
+  if (mustBeInteger && !Number.isInteger(value))
+    return invalid('value', `${key} is ${value}; it must be a whole number`)
   return null
 }
 

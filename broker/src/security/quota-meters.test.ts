@@ -25,9 +25,9 @@ const user = (name: string, clientId = 'app') => ({ principal: { kind: 'User', n
 test('without a quota of its kind nothing is counted', () => {
   const cluster = new Cluster()
   const meters = cluster.meters()
-  assert.equal(meters.isUsed, false)
+  assert.equal(meters.hasQuotas, false)
   cluster.set({ user: 'alice' }, 10, 'consumer_byte_rate')
-  assert.equal(meters.isUsed, false)
+  assert.equal(meters.hasQuotas, false)
   assert.equal(meters.spend(user('alice'), 1e9), 0)
   assert.equal(meters.size, 0)
   assert.equal(meters.burstMax(user('alice')), Number.POSITIVE_INFINITY)

@@ -22,20 +22,20 @@ export interface QuotaUser {
 }
 
 export interface QuotaMetersOptions {
-  /** Returns a new object after each change. */
+  /** Returns the cluster's quotas, as a new object after each change. */
   readonly quotas: () => ReadonlyMap<string, Quota>
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
-type Name = string | null | undefined
+type EntityName = string | null | undefined
 /** Limits by user, then by client id. A null name is the default entity; undefined means that the quota omits it. */
-type Limits = ReadonlyMap<Name, ReadonlyMap<Name, number>>
+type Limits = ReadonlyMap<EntityName, ReadonlyMap<EntityName, number>>
 
 /** Maximum number of meters. */
 const METERS_MAX = 10_000
 /** Client ids are untrusted and can be long. Ids that agree up to this length share the meter of a default quota. */
 const CLIENT_ID_LENGTH_MAX = 256
-const NO_LIMITS: ReadonlyMap<Name, number> = new Map()
+const NO_LIMITS: ReadonlyMap<EntityName, number> = new Map()
 
 export class QuotaMeters {
   readonly key: QuotaKey
@@ -45,7 +45,7 @@ export class QuotaMeters {
   /** The meters, by metered user and client id. */
   readonly #meters = new Map<string, RateQuota>()
   /** Number of times that a client was throttled. */
-  excessCount = 0
+  throttleCount = 0
 
   constructor(key: QuotaKey, options: QuotaMetersOptions) {
     this.key = key
@@ -58,9 +58,9 @@ export class QuotaMeters {
   }
 
   /** Whether any quota of this kind exists. If not, metering can be skipped. */
-  get isUsed(): boolean {
+  get hasQuotas(): boolean {
     const quotas = this.#options.quotas()
-    if (quotas !== this.#quotas) this.#read(quotas)
+    if (quotas !== this.#quotas) this.#rebuildLimits(quotas)
     return this.#limits.size > 0
   }
 
@@ -70,7 +70,7 @@ export class QuotaMeters {
    */
   spend(user: QuotaUser, amount: number): number {
     const waitMs = this.#meterOf(user)?.spend(amount, this.#options.clock.monotonicMs()) ?? 0
-    if (waitMs > 0) this.excessCount++
+    if (waitMs > 0) this.throttleCount++
     return waitMs
   }
 
@@ -85,7 +85,7 @@ export class QuotaMeters {
   }
 
   #meterOf({ principal, clientId }: QuotaUser): RateQuota | null {
-    if (!this.isUsed) return null
+    if (!this.hasQuotas) return null
     const { name } = principal
     for (const user of [name, null]) {
       const limits = this.#limits.get(user) ?? NO_LIMITS
@@ -121,12 +121,12 @@ export class QuotaMeters {
     }
   }
 
-  #read(quotas: ReadonlyMap<string, Quota>): void {
-    const limits = new Map<Name, Map<Name, number>>()
+  #rebuildLimits(quotas: ReadonlyMap<string, Quota>): void {
+    const limits = new Map<EntityName, Map<EntityName, number>>()
     for (const { entity, key, value } of quotas.values()) {
       if (key !== this.key) continue
       const user = entity.address === undefined ? entity.user : normalizedAddress(entity.address)
-      const ofUser = limits.get(user) ?? new Map<Name, number>()
+      const ofUser = limits.get(user) ?? new Map<EntityName, number>()
       limits.set(user, ofUser.set(entity.clientId, value))
     }
     this.#quotas = quotas

@@ -28,7 +28,7 @@ export class RateQuota {
 
   /**
    * Records an amount, which is always admitted; a negative amount is a refund.
-   * @returns as {@link waitMs}.
+   * @returns the throttle time, in ms.
    */
   spend(amount: number, nowMs: number): number {
     this.#payOff(nowMs)

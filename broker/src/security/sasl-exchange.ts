@@ -24,7 +24,7 @@ export interface SaslStep {
 }
 
 export interface SaslExchange {
-  /** Errors: {@link AuthenticationError}, which ends the exchange; its message is sent to the client. */
+  /** Handles a client message. An {@link AuthenticationError} ends the exchange; its message is sent to the client. */
   next(message: Buffer): SaslStep | Promise<SaslStep>
 }
 
@@ -95,7 +95,7 @@ class ScramExchange implements SaslExchange {
     // Defense in depth: no proof should match the verifier of an unknown user.
     if (this.#credential === null) throw new AuthenticationError(WRONG_PASSWORD, user)
     return {
-      response: response,
+      response,
       login: { user, mechanism: this.#mechanism, expiresAtMs: null, credential: this.#credential },
     }
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { createHash, createHmac } from 'node:crypto'
 import { test } from 'node:test'
 import { type ScramVerifier, saltPassword, scramVerifierOf } from '@stratalog/proto'
-import { AuthenticationError, isPassword, ScramServer } from './scram.ts'
+import { AuthenticationError, ScramServer, verifyPassword } from './scram.ts'
 
 const MECHANISM = 'SCRAM-SHA-256'
 const SALT = { salt: Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64'), iterations: 4096 }
@@ -39,8 +39,8 @@ test('a client that repeats its own nonce is accepted, as librdkafka before 2.6.
 })
 
 test('passwords are checked against the same verifier', async () => {
-  assert.equal(await isPassword(MECHANISM, 'pencil', verifier), true)
-  assert.equal(await isPassword(MECHANISM, 'Pencil', verifier), false)
+  assert.equal(await verifyPassword(MECHANISM, 'pencil', verifier), true)
+  assert.equal(await verifyPassword(MECHANISM, 'Pencil', verifier), false)
 })
 
 test('a last message with another nonce, binding or proof fails', () => {

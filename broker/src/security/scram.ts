@@ -29,7 +29,7 @@ export const ITERATIONS_MAX = 16384
 export const WRONG_PASSWORD = 'Authentication failed: Invalid username or password'
 
 /** Checks a plaintext password against a verifier, for PLAIN and for HTTP and gRPC headers. */
-export async function isPassword(
+export async function verifyPassword(
   mechanism: ScramMechanism,
   password: string,
   verifier: ScramVerifier,
@@ -42,7 +42,7 @@ export interface ScramOptions {
   readonly mechanism: ScramMechanism
   /** Printable characters without a comma, unique to each exchange. */
   readonly serverNonce: string
-  /** For an unknown user, returns a stable fake verifier that no password matches. */
+  /** Returns the user's verifier. For an unknown user, returns a stable fake verifier that no password matches. */
   readonly verifierOfUser: (user: string) => ScramVerifier
 }
 
@@ -124,7 +124,7 @@ function readHeader(text: string): { header: string; authorizationId: string; re
   return { header, authorizationId: unescapeName(authorizationId), rest: text.slice(header.length) }
 }
 
-/** `=2C` is a comma and `=3D` an equals sign; any other use of `=` is an error. */
+/** Decodes a SASL name. `=2C` is a comma and `=3D` an equals sign; any other use of `=` is an error. */
 export function unescapeName(text: string): string {
   if (/=(?!2C|3D)/.test(text)) throw new AuthenticationError('the name contains an unescaped "="')
   return text.replaceAll('=2C', ',').replaceAll('=3D', '=')

@@ -12,7 +12,7 @@ import type { ScramVerifier } from '@stratalog/proto'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { type Credential, credentialKey, type ScramMechanism } from '../metadata/security-image.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
-import { ITERATIONS_MIN, isPassword } from './scram.ts'
+import { ITERATIONS_MIN, verifyPassword } from './scram.ts'
 
 const SCRAM_MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
 const DERIVATIONS_MAX = 2
@@ -66,12 +66,12 @@ export class UserPasswords {
    * mechanisms are always tried, so that the timing reveals nothing.
    */
   async check(user: string, password: string): Promise<Credential | null> {
-    const tries = SCRAM_MECHANISMS.map(async (mechanism) => {
+    const attempts = SCRAM_MECHANISMS.map(async (mechanism) => {
       const credential = this.credential(mechanism, user)
       const verifier = this.verifier(mechanism, user)
-      return (await this.#derivations.run(() => isPassword(mechanism, password, verifier))) ? credential : null
+      return (await this.#derivations.run(() => verifyPassword(mechanism, password, verifier))) ? credential : null
     })
-    return (await Promise.all(tries)).find((credential) => credential !== null) ?? null
+    return (await Promise.all(attempts)).find((credential) => credential !== null) ?? null
   }
 
   #fakeVerifier(mechanism: ScramMechanism, user: string): ScramVerifier {
@@ -91,7 +91,7 @@ export class UserPasswords {
     }
   }
 
-  /** Kafka's tools create longer salts than Stratalog does, so fake verifiers must imitate every shape in use. */
+  /** The shapes in use. Fake verifiers imitate them all, because Kafka's tools create longer salts than Stratalog. */
   #knownShapes(): readonly VerifierShape[] {
     const { credentials } = this.#image().security
     if (credentials !== this.#shapesVersion) {

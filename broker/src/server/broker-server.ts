@@ -27,16 +27,16 @@ export interface LocalAccess {
 export class BrokerServer {
   readonly #port: ClientPort
   readonly #protocols: readonly ProtocolServer[]
-  readonly #endWaits: () => void
+  readonly #endLongPolls: () => void
   readonly #local: LocalAccess
   #isServing = false
 
-  /** @param endWaits completes long-polling requests when the broker stops. */
-  constructor(port: ClientPort, protocols: readonly ProtocolServer[], endWaits: () => void, local: LocalAccess) {
+  /** @param endLongPolls completes long-polling requests when the broker stops. */
+  constructor(port: ClientPort, protocols: readonly ProtocolServer[], endLongPolls: () => void, local: LocalAccess) {
     this.#local = local
     this.#port = port
     this.#protocols = protocols
-    this.#endWaits = endWaits
+    this.#endLongPolls = endLongPolls
   }
 
   get isServing(): boolean {
@@ -70,7 +70,7 @@ export class BrokerServer {
   async drain(graceMs: number): Promise<boolean> {
     this.#isServing = false
     const drained = Promise.all(this.#protocols.map((protocol) => protocol.drain(graceMs)))
-    this.#endWaits()
+    this.#endLongPolls()
     return (await drained).every(Boolean)
   }
 

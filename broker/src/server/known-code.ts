@@ -2,7 +2,7 @@
 import { nameOfCode } from '@stratalog/proto'
 import { invalidField } from '../service/invalid-field.ts'
 
-/** Errors: INVALID_REQUEST for an unknown code. */
+/** Returns the name of a code. Errors: INVALID_REQUEST for an unknown code. */
 export function knownCode<Name extends string>(
   field: string,
   codes: { readonly [Each in Name]: number },
@@ -13,14 +13,14 @@ export function knownCode<Name extends string>(
   return name
 }
 
-/** Like {@link knownCode}, but returns null for the wildcard code `none`. */
+/** Like {@link knownCode}, but returns null for `wildcardCode`. */
 export function knownCodeOr<Name extends string>(
-  none: number,
+  wildcardCode: number,
   field: string,
   codes: { readonly [Each in Name]: number },
   code: number,
 ): Name | null {
-  return code === none ? null : knownCode(field, codes, code)
+  return code === wildcardCode ? null : knownCode(field, codes, code)
 }
 
 function describeCodes(codes: Readonly<Record<string, number>>): string {

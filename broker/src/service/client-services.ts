@@ -114,11 +114,12 @@ export interface ClientServicesOptions {
   readonly controller: () => ControllerClient
   readonly registry: ReplicaRegistry
   readonly cluster: ClusterView
+  /** Reports whether this broker's metadata is stale. */
   readonly freshness: Freshness
   readonly coordinator: GroupCoordinator
   readonly transactions: TransactionCoordinator
   /** Replicas that may have open transactions. */
-  readonly withTransactions: Set<Partition>
+  readonly transactionalReplicas: Set<Partition>
   /** Client traffic, excluding internal topics. */
   readonly traffic: BrokerTraffic
   /** The partition count of the offsets topic. */
@@ -241,10 +242,10 @@ export class ClientServices {
     this.queueAdmin = this.#openQueueAdmin(options, { ...withQueues, host: queueHost, read, queueTopics })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
     this.statistics = new Statistics({ ...options, ...settings })
-    const observed = { ...withTopics, statistics: this.statistics }
-    this.topicList = new TopicList({ ...observed, groups: this.groups })
-    this.topicSettings = new TopicSettings(observed)
-    this.partitionList = new PartitionList({ ...observed, cluster: this.cluster })
+    const withStatistics = { ...withTopics, statistics: this.statistics }
+    this.topicList = new TopicList({ ...withStatistics, groups: this.groups })
+    this.topicSettings = new TopicSettings(withStatistics)
+    this.partitionList = new PartitionList({ ...withStatistics, cluster: this.cluster })
     this.history = new HistoryServices({ ...metadata, groups: this.groups.progress, statistics: this.statistics.own })
   }
 

@@ -1,13 +1,13 @@
 /** Formats numbers and names for messages to operators. */
 import { formatCount } from '@stratalog/proto'
 
-/** `broker 2`, `brokers 2, 3 and 5`. */
-export function brokersNamed(ids: readonly number[]): string {
-  return `${ids.length === 1 ? 'broker' : 'brokers'} ${joined(ids.map(String))}`
+/** Formats broker ids as `broker 2` or `brokers 2, 3 and 5`. */
+export function formatBrokerIds(ids: readonly number[]): string {
+  return `${ids.length === 1 ? 'broker' : 'brokers'} ${joinNames(ids.map(String))}`
 }
 
-/** `a, b and c`. A long list is cut to its first names and a count of the rest. */
-export function joined(names: readonly string[], countMax = 5): string {
+/** Joins names as `a, b and c`. A long list is cut to its first names and a count of the rest. */
+export function joinNames(names: readonly string[], countMax = 5): string {
   if (names.length > countMax + 1) {
     return `${names.slice(0, countMax).join(', ')} and ${formatCount(names.length - countMax)} more`
   }
@@ -24,7 +24,7 @@ const UNITS = [
   ['min', 60_000],
 ] as const
 
-/** In the largest unit that fits at least twice: `90 s`, `11 min`, `9 h`, `3 days`. */
+/** Formats a duration in the largest unit that fits at least twice: `90 s`, `11 min`, `9 h`, `3 days`. */
 export function formatRoughDuration(durationMs: number): string {
   for (const [unit, unitMs] of UNITS) {
     if (durationMs >= 2 * unitMs) return `${Math.floor(durationMs / unitMs)} ${unit}${unit === 'day' ? 's' : ''}`

@@ -54,10 +54,10 @@ export class LeaderErrorDelay {
 
   /** Calls `done` with the error for the client, immediately unless it is LEADER_NOT_AVAILABLE. */
   report(error: StratalogError, done: ErrorCallback): void {
-    const shown = this.#errors.of(error)
+    const clientError = this.#errors.of(error)
     const { topic, partition } = error
-    if (shown.code !== 'LEADER_NOT_AVAILABLE' || topic === null || partition === null) {
-      done(shown)
+    if (clientError.code !== 'LEADER_NOT_AVAILABLE' || topic === null || partition === null) {
+      done(clientError)
       return
     }
     const wasServing = this.#isServing(topic, partition)
@@ -97,14 +97,14 @@ export class LeaderErrorDelay {
   }
 
   /** Reports the errors whose partition now has a leader, and those whose delay has elapsed. */
-  #reportDue(isOver: (delayed: DelayedError) => boolean): void {
+  #reportDue(hasDelayElapsed: (delayed: DelayedError) => boolean): void {
     const all = this.#delayed
     this.#delayed = []
     for (const delayed of all) {
       const { error, topic, partition, done, wasServing } = delayed
       const becameLeaderHere = !wasServing && this.#isServing(topic, partition)
       const hasLeader = becameLeaderHere || this.#errors.otherLeaderOf(topic, partition) !== null
-      if (hasLeader || isOver(delayed)) done(this.#errors.of(error))
+      if (hasLeader || hasDelayElapsed(delayed)) done(this.#errors.of(error))
       else this.#delayed.push(delayed)
     }
   }

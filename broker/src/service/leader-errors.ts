@@ -39,10 +39,10 @@ export class LeaderErrors {
     const hasReplicaFailed = REPLICA_FAILURES.has(error.code)
     if (!hasReplicaFailed && !LEADERSHIP_ERRORS.has(error.code) && error.code !== 'SHUTTING_DOWN') return error
     const { image, brokerId, cluster } = this.#options
-    const known = image().topicsByName.get(topic)
-    const assignment = known?.partitions[partition]
-    if (known === undefined || assignment === undefined) return error
-    const { leaderId, leaderEpoch } = cluster.leaderOf(known.topicId, partition)
+    const topicImage = image().topicsByName.get(topic)
+    const assignment = topicImage?.partitions[partition]
+    if (topicImage === undefined || assignment === undefined) return error
+    const { leaderId, leaderEpoch } = cluster.leaderOf(topicImage.topicId, partition)
     const name = `${topic}-${partition}`
     if (leaderId !== null && leaderId !== brokerId) {
       const { host = null, port = null } = image().brokers.get(leaderId) ?? {}
@@ -70,8 +70,8 @@ export class LeaderErrors {
   /** The broker that leads a partition; null when this one does, or no leader is known. */
   otherLeaderOf(topic: string, partition: number): number | null {
     const { image, cluster, brokerId } = this.#options
-    const known = image().topicsByName.get(topic)
-    const leaderId = known === undefined ? null : cluster.leaderOf(known.topicId, partition).leaderId
+    const topicImage = image().topicsByName.get(topic)
+    const leaderId = topicImage === undefined ? null : cluster.leaderOf(topicImage.topicId, partition).leaderId
     return leaderId === brokerId ? null : leaderId
   }
 }

@@ -17,7 +17,8 @@ const AHEAD_MS_MAX = 1000
 
 /**
  * Shifts the batch's timestamps in place. An invalid batch is left unchanged, for the partition to reject.
- * @param nowMs includes `aheadMs`.
+ * @param nowMs the broker's time, which includes `aheadMs`.
+ * @param aheadMs how far the broker's clock is ahead of the real time.
  */
 export function applyPassedTime(batch: Buffer, nowMs: number, aheadMs: number): void {
   const header = verifiedHeader(batch)

@@ -28,8 +28,8 @@ export interface RequestContext {
   /** Aborted when the client no longer waits for the response. */
   readonly signal: AbortSignal
   /**
-   * Notifies streams and waits when the caller loses its session or a permission. Null or absent = the call is not
-   * watched.
+   * Signals that the caller has lost its session or a permission, so that an open stream or a waiting call can end.
+   * Null or absent = the call is not watched.
    */
   readonly authorization?: CallAuthorization | null
   /**
@@ -48,7 +48,7 @@ export interface RequestContext {
 /** One of the addresses at which the broker serves clients. */
 export interface Listener {
   readonly name: string
-  /** Null: each client is given the address at which it reached this broker. */
+  /** The address advertised to clients. If null, each client is given the address at which it reached this broker. */
   readonly advertised: HostPort | null
   /** Another broker's address for clients of this listener; null = its registered address. */
   addressOf(brokerId: number): HostPort | null

@@ -16,7 +16,7 @@ const DIAGNOSTIC_OPERATIONS: ReadonlySet<string> = new Set([
   'readMetrics',
 ])
 
-export type Freshness = Pick<MetadataFreshness, 'isStale' | 'stalenessError' | 'interruption' | 'onChange'>
+export type Freshness = Pick<MetadataFreshness, 'isStale' | 'stalenessError' | 'interruptionError' | 'onChange'>
 
 export class StaleMetadataGate {
   readonly #freshness: Freshness | null
@@ -27,12 +27,14 @@ export class StaleMetadataGate {
   constructor(freshness: Freshness | null, reauthorizer: Pick<Reauthorizer, 'addVeto' | 'recheck'>) {
     this.#freshness = freshness
     if (freshness === null) return
-    reauthorizer.addVeto((call) => (freshness.isStale && !this.#exempt.has(call) ? freshness.interruption() : null))
+    reauthorizer.addVeto((call) =>
+      freshness.isStale && !this.#exempt.has(call) ? freshness.interruptionError() : null,
+    )
     freshness.onChange(() => reauthorizer.recheck())
   }
 
   /** The reason why the broker is not ready; null if it is ready. */
-  get refusal(): StratalogError | null {
+  get stalenessError(): StratalogError | null {
     return this.#freshness?.stalenessError() ?? null
   }
 
@@ -44,12 +46,12 @@ export class StaleMetadataGate {
    * @returns the error with which to reject the call, or null.
    */
   admit(call: object, operation: string): StratalogError | null {
-    if (!DIAGNOSTIC_OPERATIONS.has(operation)) return this.refusal
+    if (!DIAGNOSTIC_OPERATIONS.has(operation)) return this.stalenessError
     this.#exempt.add(call)
     return null
   }
 
-  /** Calls `listener` when {@link refusal} has changed. */
+  /** Calls `listener` when {@link stalenessError} has changed. */
   onChange(listener: () => void): void {
     this.#freshness?.onChange(listener)
   }

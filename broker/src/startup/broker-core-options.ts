@@ -46,7 +46,7 @@ export interface GroupSettings {
   readonly config: GroupConfig
   readonly transactionTimeoutMaxMs: Live<number>
   readonly transactionalIdExpirationMs: Live<number>
-  /** Partition count of the offsets topic, if this broker triggers its creation. */
+  /** Partition count of the offsets topic. Used only if this broker triggers the topic's creation. */
   readonly partitionCount: number
   /** Minimum growth of a partition between two checkpoints. */
   readonly checkpointBytesMin: number
@@ -90,7 +90,7 @@ export interface BrokerCoreOptions {
    * on. The cluster id is durable when the promise resolves. Errors: as DataDirectory.storeClusterId.
    */
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
-  /** See FoundingOptions.storeFoundingId. */
+  /** Stores the random id chosen when the cluster was first formed; see FoundingOptions.storeFoundingId. */
   readonly storeFoundingId: (foundingId: string) => Promise<void>
   /** Called on an error that requires the broker to stop. */
   readonly onFatal: (error: unknown) => void
@@ -98,7 +98,7 @@ export interface BrokerCoreOptions {
   readonly onRemoved?: (error: StratalogError) => void
   /** Called on a broken invariant. Must exit the process, whose data cannot be trusted. Default: {@link onFatal}. */
   readonly onInvariantBroken?: (error: InvariantError) => void
-  /** For tests. */
+  /** For tests: called when a replica is lost. */
   readonly onReplicaLost?: (lost: LostReplica) => void
   readonly process: () => ProcessInfo
   /** Health problems detected outside the core, one sentence each. */
@@ -107,7 +107,7 @@ export interface BrokerCoreOptions {
   readonly certificates?: () => readonly CertificateExpiry[]
   /** The certificate that this broker presents to its peers; null without TLS between brokers. */
   readonly peerCertificate?: () => CertificateIdentity | null
-  /** See MetadataFreshnessOptions.ageMsMax; default null. */
+  /** The age at which the metadata counts as stale; see MetadataFreshnessOptions.ageMsMax. Default null. */
   readonly metadataAgeMsMax?: (() => number) | null
   readonly limits: BrokerCoreLimits
   /** Limits for balancing while this broker is the active controller. */

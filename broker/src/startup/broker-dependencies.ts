@@ -26,7 +26,7 @@ export interface BrokerDependencies {
   readonly logger?: Logger
   /** Exits the process after a broken invariant. The default uses exit status 70. */
   readonly failStop?: (error: InvariantError) => void
-  /** Exits the process after a fatal error, such as losing its metadata. The default uses exit status 70. */
+  /** Exits the process after a fatal error, such as the loss of the metadata. The default uses exit status 70. */
   readonly onFatal?: (error: unknown) => void
   /** Aborts a start that waits for the other brokers. */
   readonly signal?: AbortSignal

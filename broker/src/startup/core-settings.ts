@@ -62,8 +62,8 @@ function groupSettings({ settings }: DynamicSettings): GroupSettings {
         return settings['group.heartbeat.interval.ms']
       },
       get sessionTimeoutMs() {
-        const atLeast = Math.max(this.sessionTimeoutMinMs, settings['group.session.timeout.ms'])
-        return Math.min(this.sessionTimeoutMaxMs, atLeast)
+        const raisedToMinMs = Math.max(this.sessionTimeoutMinMs, settings['group.session.timeout.ms'])
+        return Math.min(this.sessionTimeoutMaxMs, raisedToMinMs)
       },
       get sessionTimeoutMinMs() {
         return settings['group.min.session.timeout.ms']

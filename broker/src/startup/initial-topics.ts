@@ -12,14 +12,14 @@ export interface InitialTopic {
   readonly configs?: Readonly<Record<string, string>>
 }
 
-const OPTIONS: OptionNames<InitialTopic> = { name: true, partitionCount: true, configs: true }
-const ADVICE = { partitions: 'did you mean partitionCount?', config: 'did you mean configs?' }
+const OPTION_NAMES: OptionNames<InitialTopic> = { name: true, partitionCount: true, configs: true }
+const MISSPELLING_HINTS = { partitions: 'did you mean partitionCount?', config: 'did you mean configs?' }
 
 /** @param topics names, or objects with options. Errors: INVALID_CONFIG naming the option. */
 export function checkInitialTopics(topics: readonly (string | InitialTopic)[]): readonly InitialTopic[] {
   return topics.map((topic) => {
     if (typeof topic === 'string') return { name: topic }
-    checkOptions('a topic of topics', topic, OPTIONS, ADVICE)
+    checkOptions('a topic of topics', topic, OPTION_NAMES, MISSPELLING_HINTS)
     return topic
   })
 }
@@ -56,8 +56,8 @@ export async function createInitialTopics(
       if (!isStratalogError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
       const { topics: known } = await api.describe(context, { topics: [name], includeInternal: false })
       if (Object.keys(configs).length > 0) await api.alterConfig(context, { ...request, set: configs, unset: [] })
-      const hasPartitionCount = partitionCount === undefined || partitionCount === known[0]?.partitions.length
-      if (!hasPartitionCount) await api.addPartitions(context, { ...request, partitionCount })
+      const hasWantedPartitionCount = partitionCount === undefined || partitionCount === known[0]?.partitions.length
+      if (!hasWantedPartitionCount) await api.addPartitions(context, { ...request, partitionCount })
     }
   }
 }

@@ -34,8 +34,8 @@ export function openFileSystem(
   { syncFileSystem, dropPages, logger, clock = SYSTEM_CLOCK }: StartupDependencies,
 ): FileSystem {
   const drop = settings['follower.cache.drop'] ? dropPages : undefined
-  const mayShare = settings['flush.syncfs.enabled'] && syncFileSystem !== undefined
-  const shared = mayShare ? openSharedSync(directory, syncFileSystem) : null
+  const mayUseSyncfs = settings['flush.syncfs.enabled'] && syncFileSystem !== undefined
+  const shared = mayUseSyncfs ? openSharedSync(directory, syncFileSystem) : null
   if (shared === null) return new NodeFileSystem(null, drop)
   const { device, syncAll } = shared
   const queue = new SyncQueue({ separateCountMax: settings['flush.concurrency.max'], syncAll, clock, logger })

@@ -14,8 +14,8 @@ export interface MaintainedLogs {
   readonly replicas: () => Iterable<ScrubbedReplica>
   readonly partitions: () => Iterable<CompactedPartition>
   /** Whether the disk has space for another file. */
-  readonly hasRoom: () => boolean
-  /** See CompactorOptions. */
+  readonly hasDiskSpace: () => boolean
+  /** This and the next two callbacks are passed to the compactor, and documented in CompactorOptions. */
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>
   readonly mergesEmpty: () => boolean

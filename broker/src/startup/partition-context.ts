@@ -23,14 +23,14 @@ const RAFT_TICK_MS = 100
 /** The components and callbacks that the broker core contributes to the context. */
 export interface PartitionContextParts
   extends Pick<PartitionContext, 'groupStates' | 'onReplicaLost' | 'onLeadership'> {
-  readonly withTransactions: NonNullable<PartitionContext['withTransactions']>
+  readonly transactionalReplicas: NonNullable<PartitionContext['transactionalReplicas']>
   readonly resources: HostResources
   /** Returns the cluster's current feature level. */
   readonly featureLevel: () => number
 }
 
 export function createPartitionContext(options: BrokerCoreOptions, parts: PartitionContextParts): PartitionContext {
-  const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, withTransactions } = parts
+  const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, transactionalReplicas } = parts
   const { clock, random, logger, limits, network } = options
   const { files: fileSystem, room: diskSpace } = resources
   const ticks = new TickLoop(clock, RAFT_TICK_MS)
@@ -55,13 +55,13 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     dormant: new DormantGroups(ticks, () => groupStates.count, limits.awakeGroupsMax),
     flushedEnds: new FlushedEndRecorder(clock, groupStates.writeStall),
     meters: new RaftMeters(clock),
-    diskSpace: diskSpace,
+    diskSpace,
     transport: network,
     random,
-    catchUp: new TokenBucket(clock, limits.catchUpBytesPerSecond),
+    catchUpThrottle: new TokenBucket(clock, limits.catchUpBytesPerSecond),
     onReplicaLost,
     onLeadership,
-    withTransactions,
+    transactionalReplicas,
     traffic: new BrokerTraffic(),
     internalTraffic: new BrokerTraffic(),
     limits: limits.partition,

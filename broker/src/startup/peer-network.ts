@@ -23,22 +23,22 @@ export async function startNetwork(
   { certificates, embedding, revoked, aroundNetwork = (network) => network }: StartupDependencies,
   options: Required<Pick<TcpPeersOptions, 'identity' | 'logger' | 'clock' | 'random'>>,
 ): Promise<StartedNetwork> {
-  const none = (): null => null
-  if (embedding !== undefined) return { network: noPeers(), peerCertificate: none }
+  const noCertificate = (): null => null
+  if (embedding !== undefined) return { network: noPeers(), peerCertificate: noCertificate }
   const address = parseHostPort(config.settings['peer.listen'])
   const tls = await openPeerTls(config, { ...options, revoked, clusterId: () => options.identity().clusterId })
   if (tls === null)
-    return { network: aroundNetwork(await TcpPeers.start({ ...address, ...options })), peerCertificate: none }
+    return { network: aroundNetwork(await TcpPeers.start({ ...address, ...options })), peerCertificate: noCertificate }
   certificates.push(tls.files)
   const network = aroundNetwork(await TcpPeers.start({ ...address, ...options, sockets: tls.sockets }))
-  let own = identityOf(tls.files.current.own)
+  let localCertificate = identityOf(tls.files.current.leaf)
   tls.files.onChange(() => {
-    own = identityOf(tls.files.current.own)
+    localCertificate = identityOf(tls.files.current.leaf)
   })
-  return { network, peerCertificate: () => own }
+  return { network, peerCertificate: () => localCertificate }
 }
 
-/** A broker without `controllers` or `join` bootstraps its own cluster. */
+/** The brokers to contact at startup. A broker without `controllers` or `join` bootstraps its own cluster. */
 export function initialContacts(
   settings: Settings,
   peerAddress: HostPort,
@@ -51,7 +51,7 @@ export function initialContacts(
 
 /**
  * Returns a getter for the maximum metadata age; null without access control. If this broker's peer certificate is
- * revoked, the shortest age applies, because its peers will refuse it and its metadata cannot be refreshed.
+ * revoked, the lowest limit applies, because its peers will refuse it and its metadata cannot be refreshed.
  */
 export function metadataAgeLimit(
   settings: Settings,
@@ -60,8 +60,10 @@ export function metadataAgeLimit(
 ): (() => number) | null {
   if (!isAccessControlled(settings)) return null
   return () => {
-    const own = peerCertificate()
-    return own !== null && revoked.has(own) ? STALENESS_MS_MIN : settings['metadata.max.staleness.ms']
+    const localCertificate = peerCertificate()
+    return localCertificate !== null && revoked.has(localCertificate)
+      ? STALENESS_MS_MIN
+      : settings['metadata.max.staleness.ms']
   }
 }
 

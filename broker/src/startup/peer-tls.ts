@@ -36,11 +36,14 @@ export async function openPeerTls({ settings }: BrokerConfig, options: PeerTlsOp
   }
   const files = await CertificateFiles.open({
     paths: { cert: fileOf(settings, 'cert'), key: fileOf(settings, 'key'), ca: fileOf(settings, 'ca') },
-    defectOf: (own) => rejectionReasonOf(own, settings, clusterId()),
+    defectOf: (certificate) => rejectionReasonOf(certificate, settings, clusterId()),
     clock,
     logger,
   })
-  return { files, sockets: new TlsSockets({ mode, isShared, credentials: files, clusterId, revoked }) }
+  return {
+    files,
+    sockets: new TlsSockets({ mode, isCertificateShared: isShared, credentials: files, clusterId, revoked }),
+  }
 }
 
 function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
@@ -50,8 +53,8 @@ function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
 }
 
 /** Returns why other brokers would reject this broker's certificate, or null if it is valid. */
-function rejectionReasonOf(own: X509Certificate, settings: Settings, clusterId: string | null): string | null {
+function rejectionReasonOf(certificate: X509Certificate, settings: Settings, clusterId: string | null): string | null {
   const { 'broker.id': brokerId, 'peer.tls.shared': isShared } = settings
-  if (clusterId === null || peerCertificate(own, isShared).identifies(brokerId, clusterId)) return null
+  if (clusterId === null || peerCertificate(certificate, isShared).identifies(brokerId, clusterId)) return null
   return `is not for this broker: other brokers look for the DNS name ${peerName(brokerId, clusterId)} in it`
 }

@@ -61,7 +61,7 @@ export interface DataDirectoryOptions {
   readonly brokerId: number
   /** The expected cluster, also written into a new directory; null accepts any. */
   readonly clusterId?: string | null
-  /** Called before anything is read if a power loss may have lost unsynced writes and kept later ones. */
+  /** Repairs the store before it is read. Called if a power loss may have lost unsynced writes but kept later ones. */
   readonly repairStore?: (store: KeyValueStore) => Promise<void>
 }
 
@@ -100,14 +100,14 @@ export class DataDirectory {
    */
   static async open(options: DataDirectoryOptions): Promise<DataDirectory> {
     const { path } = options
-    let ownPath: string | null = null
+    let claimedPath: string | null = null
     try {
       await mkdir(path, { recursive: true })
       await access(path, constants.R_OK | constants.W_OK | constants.X_OK)
       const realPath = await realpath(path)
       if (OPEN_DIRECTORIES.has(realPath)) throw inUseError(path, String(process.pid))
       OPEN_DIRECTORIES.add(realPath)
-      ownPath = realPath
+      claimedPath = realPath
       const properties = checkIdentity(options, (await readProperties(path)) ?? (await initialise(options)))
       const store = await openStore(options)
       const directory = new DataDirectory(path, realPath, properties, store)
@@ -115,7 +115,7 @@ export class DataDirectory {
       await writeFile(join(path, PID_FILE), `${process.pid}\n`)
       return directory
     } catch (error) {
-      if (ownPath !== null) OPEN_DIRECTORIES.delete(ownPath)
+      if (claimedPath !== null) OPEN_DIRECTORIES.delete(claimedPath)
       if (error instanceof StartupError) throw error
       throw new StartupError('DATA_DIRECTORY_UNUSABLE', `data directory ${path} cannot be used: ${messageOf(error)}`, {
         details: { path },
@@ -230,8 +230,8 @@ async function openStore({ path, repairStore }: DataDirectoryOptions): Promise<K
 
 /** @param pid the process that holds the lock; empty if unknown. */
 function inUseError(path: string, pid: string, cause?: unknown): StartupError {
-  const isOwn = pid === String(process.pid)
-  const holder = pid === '' ? 'another process' : `process ${pid}${isOwn ? ', which is this one' : ''}`
+  const isThisProcess = pid === String(process.pid)
+  const holder = pid === '' ? 'another process' : `process ${pid}${isThisProcess ? ', which is this one' : ''}`
   return new StartupError('DATA_DIRECTORY_IN_USE', `data directory ${path} is in use by ${holder}`, {
     details: { path, ...(pid === '' ? {} : { pid }) },
     cause,

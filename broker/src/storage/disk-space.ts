@@ -3,8 +3,10 @@
  *
  * ```
  *  free  ──────── ample ────────│── low ──│──────── reserve ────────│── exhausted ──│ 0
- *                               a warning  no client records         no replicated ones either: metadata, groups, store
  * ```
+ * `low` raises a warning. At `reserve`, client records are rejected. At `exhausted`, replicated records are rejected
+ * too, and only metadata, group state and the key-value store are still written.
+ *
  * Freeing space requires writes: a deletion is a batch in a log, a lower retention is a metadata record, and both write
  * to the key-value store. The reserve is kept for those writes.
  *
@@ -26,12 +28,12 @@ export interface DiskSpaceLimits {
 }
 
 export interface DiskSpaceMonitorOptions {
-  /** Null if the file system does not report it. May reject. */
+  /** Reads the disk's free and total space; null if the file system does not report them. May reject. */
   readonly query: () => Promise<DiskSpace | null>
   readonly clock: { every(intervalMs: number, task: () => void): () => void }
   /** The configured reserve; null derives it from the size of the disk. */
   readonly reserveBytes: number | null
-  /** Called synchronously. */
+  /** Called synchronously when the level changes. */
   readonly onLevel: (level: DiskSpaceLevel, before: DiskSpaceLevel) => void
   /** Called for the first of consecutive failed queries. */
   readonly onQueryFailed: (error: unknown) => void
@@ -56,8 +58,8 @@ const HYSTERESIS_FACTOR = 1.125
 
 /** @param reserveBytes the configured reserve; null selects 5 % of the disk, between 8 MiB and 1 GiB. */
 export function diskSpaceLimits(totalBytes: number, reserveBytes: number | null): DiskSpaceLimits {
-  const share = Math.min(RESERVE_BYTES_MAX, Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_FRACTION))
-  const reserve = Math.floor(reserveBytes ?? Math.min(share, totalBytes * RESERVE_FRACTION_MAX))
+  const defaultReserveBytes = Math.min(RESERVE_BYTES_MAX, Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_FRACTION))
+  const reserve = Math.floor(reserveBytes ?? Math.min(defaultReserveBytes, totalBytes * RESERVE_FRACTION_MAX))
   const low = Math.max(LOW_RESERVE_MULTIPLE * reserve, Math.min(LOW_BYTES_MAX, totalBytes * LOW_FRACTION))
   return { lowBytes: Math.floor(low), reserveBytes: reserve, exhaustedBytes: Math.floor(reserve * EXHAUSTED_FRACTION) }
 }
@@ -80,12 +82,12 @@ export class DiskSpaceMonitor {
   #limits: DiskSpaceLimits | null = null
   /** Bytes that were accepted and may not have been written yet. */
   #outstandingBytes = 0
-  /** Bytes accepted in this and the last interval: an upper bound of the outstanding bytes. */
+  /** Bytes accepted in this query interval and in the previous one. Their sum bounds the outstanding bytes. */
   #acceptedBytes = 0
-  #acceptedBeforeBytes = 0
+  #previousAcceptedBytes = 0
   /** Accepted bytes that the last query did not count as used. */
-  #spentBytes = 0
-  /** Bytes until the next level begins. */
+  #uncountedBytes = 0
+  /** The bytes that can be accepted before the next level begins. */
   #allowanceBytes = Number.POSITIVE_INFINITY
   #querying: Promise<void> | null = null
   #hasFailed = false
@@ -106,7 +108,7 @@ export class DiskSpaceMonitor {
 
   /** Free bytes minus those that will still be written; null before the first query. */
   get unclaimedBytes(): number | null {
-    return this.#space === null ? null : Math.max(0, this.#space.freeBytes - this.#spentBytes)
+    return this.#space === null ? null : Math.max(0, this.#space.freeBytes - this.#uncountedBytes)
   }
 
   /** Null before the first query. */
@@ -114,15 +116,17 @@ export class DiskSpaceMonitor {
     return this.#limits
   }
 
+  /** Records bytes that were accepted for writing. They count as used space immediately. */
   spend(bytes: number): void {
     this.#acceptedBytes += bytes
     this.#outstandingBytes += bytes
-    this.#spentBytes += bytes
-    if (this.#spentBytes <= this.#allowanceBytes) return
+    this.#uncountedBytes += bytes
+    if (this.#uncountedBytes <= this.#allowanceBytes) return
     this.#updateLevel()
     void this.query()
   }
 
+  /** Records that bytes passed to {@link spend} have been written. */
   written(bytes: number): void {
     this.#outstandingBytes = Math.max(0, this.#outstandingBytes - bytes)
   }
@@ -141,15 +145,15 @@ export class DiskSpaceMonitor {
   }
 
   #tick(): void {
-    this.#acceptedBeforeBytes = this.#acceptedBytes
+    this.#previousAcceptedBytes = this.#acceptedBytes
     this.#acceptedBytes = 0
     void this.query()
   }
 
   async #query(): Promise<void> {
     // Bytes that were accepted and then dropped, such as duplicate entries, count for at most two intervals.
-    this.#outstandingBytes = Math.min(this.#outstandingBytes, this.#acceptedBytes + this.#acceptedBeforeBytes)
-    const settledBytes = this.#spentBytes - this.#outstandingBytes
+    this.#outstandingBytes = Math.min(this.#outstandingBytes, this.#acceptedBytes + this.#previousAcceptedBytes)
+    const writtenBytes = this.#uncountedBytes - this.#outstandingBytes
     let space: DiskSpace | null = null
     try {
       space = await this.#options.query()
@@ -158,7 +162,7 @@ export class DiskSpaceMonitor {
       if (!this.#hasFailed) this.#options.onQueryFailed(error)
       this.#hasFailed = true
     }
-    this.#spentBytes -= settledBytes
+    this.#uncountedBytes -= writtenBytes
     this.#space = space
     this.#limits = space === null ? null : diskSpaceLimits(space.totalBytes, this.#options.reserveBytes)
     this.#updateLevel()
@@ -171,7 +175,7 @@ export class DiskSpaceMonitor {
       this.#allowanceBytes = Number.POSITIVE_INFINITY
     } else {
       const { freeBytes } = this.#space
-      this.#level = diskSpaceLevel(freeBytes - this.#spentBytes, this.#limits, before)
+      this.#level = diskSpaceLevel(freeBytes - this.#uncountedBytes, this.#limits, before)
       this.#allowanceBytes = freeBytes - nextLimit(this.#limits, this.#level)
     }
     if (this.#level !== before) this.#options.onLevel(this.#level, before)

@@ -18,14 +18,14 @@ function sharingQueue(syncAll: () => Promise<boolean>, clock: ManualClock = new 
 
 fileSystemConformance('node', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
-  return { fileSystem: new NodeFileSystem(), directory: directory, cleanUp: () => rm(directory, { recursive: true }) }
+  return { fileSystem: new NodeFileSystem(), directory, cleanUp: () => rm(directory, { recursive: true }) }
 })
 
 fileSystemConformance('node with shared syncs', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
   const queue = sharingQueue(async () => true)
   const fileSystem = new NodeFileSystem({ device: (await stat(directory)).dev, queue })
-  return { fileSystem, directory: directory, cleanUp: () => rm(directory, { recursive: true }) }
+  return { fileSystem, directory, cleanUp: () => rm(directory, { recursive: true }) }
 })
 
 test('after a failed shared sync, open files, reopened files and directories are synced separately', async (t) => {

@@ -8,7 +8,7 @@
  */
 
 export interface OpenOptions {
-  /** Default false: a missing file is ENOENT. */
+  /** Creates a missing file. Default false, in which case a missing file is ENOENT. */
   readonly create?: boolean
   /** Writes fail with EBADF. Default false. */
   readonly readonly?: boolean
@@ -68,7 +68,7 @@ export interface FileSystem {
    */
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void>
   syncDirectory(path: string): Promise<void>
-  /** Null or absent if unknown. */
+  /** The free and total space of the disk that holds `path`. Null or absent if unknown. */
   space?(path: string): Promise<DiskSpace | null>
   readonly dropPages?: DropPages | undefined
 }

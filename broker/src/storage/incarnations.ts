@@ -17,7 +17,10 @@ const RUN_ID_BYTES = 6
  */
 const RUN_COUNT_MAX = 64
 
-/** @returns the ids of the most recent starts, ending with this one. Durable when it resolves. Errors: the store's. */
+/**
+ * Generates and stores the id of this start. Durable when it resolves. Errors: store errors.
+ * @returns the ids of the most recent starts, ending with this one.
+ */
 export async function newIncarnation(store: KeyValueStore, randomBytes: (count: number) => Buffer): Promise<string[]> {
   const row = await store.get(KEY)
   const earlier: unknown = row === null ? [] : JSON.parse(row.toString())

@@ -13,7 +13,7 @@ const SLOW_MS = 5
 /** Time until calls are tried on the main thread again. */
 const PAUSE_MS = 50
 /** Time budget per turn of the event loop for calls and the work between them. */
-const TURN_MS = 10
+const TURN_BUDGET_MS = 10
 
 export interface InlineIoOptions {
   /** Default: `performance.now`. */
@@ -37,13 +37,14 @@ export class InlineIo {
   }
 
   /**
+   * Runs one of the two forms of a call, and passes on its result or error.
    * @param syncCall the synchronous call.
-   * @param asyncCall the same call through the thread pool. Errors: those of the call.
+   * @param asyncCall the same call through the thread pool.
    */
   run<T>(syncCall: () => T, asyncCall: () => Promise<T>): Promise<T> {
     const nowMs = this.#nowMs()
     this.#beginTurn(nowMs)
-    if (this.#waiting.length === 0 && !this.#isTurnOver(nowMs)) return this.#call(syncCall, asyncCall, nowMs)
+    if (this.#waiting.length === 0 && !this.#isTurnBudgetSpent(nowMs)) return this.#call(syncCall, asyncCall, nowMs)
     return new Promise((resolve) => {
       this.#waiting.push(() => resolve(this.#call(syncCall, asyncCall, this.#nowMs())))
     })
@@ -72,11 +73,11 @@ export class InlineIo {
     if (this.#waiting.length === 0) return
     this.#beginTurn(this.#nowMs())
     let count = 0
-    while (count < this.#waiting.length && !this.#isTurnOver(this.#nowMs())) this.#waiting[count++]!()
+    while (count < this.#waiting.length && !this.#isTurnBudgetSpent(this.#nowMs())) this.#waiting[count++]!()
     this.#waiting.splice(0, count)
   }
 
-  #isTurnOver(nowMs: number): boolean {
-    return nowMs - this.#turnStartMs! >= TURN_MS
+  #isTurnBudgetSpent(nowMs: number): boolean {
+    return nowMs - this.#turnStartMs! >= TURN_BUDGET_MS
   }
 }

@@ -25,7 +25,7 @@ export interface KeyValueStore {
   /** Iterates over a snapshot, renewed if the store is reopened. Errors: STORE_VALUE_CORRUPT, STORE_FAILED. */
   iterate(range: KeyRange): AsyncIterable<readonly [key: string, value: Buffer]>
   /**
-   * Reopens the store after a failed write. Otherwise later writes may be lost at the next startup.
+   * Reopens the store. Must be called after a failed write, or later writes may be lost at the next startup.
    *
    * Synced data remains; unsynced and failed writes may or may not. Errors: STORE_FAILED, with `retriable` set if a
    * later attempt may succeed. Reads may still work after such an error.

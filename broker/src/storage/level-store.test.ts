@@ -9,7 +9,7 @@ import { Level } from 'level'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { storeConformance } from '../testing/disk/store-conformance.ts'
 import { StoreError } from './key-value-store.ts'
-import { LevelStore, openValue, sealValue } from './level-store.ts'
+import { LevelStore, sealValue, unsealValue } from './level-store.ts'
 
 const execFileAsync = promisify(execFile)
 
@@ -142,12 +142,12 @@ test('a changed value fails its checksum', async () => {
 
 test('the envelope rejects every flipped bit, other keys and other versions', () => {
   const sealed = sealValue('key', Buffer.from('payload'))
-  assert.equal(openValue('p', 'key', sealed).toString(), 'payload')
-  assert.throws(() => openValue('p', 'other', sealed), StoreError)
-  assert.throws(() => openValue('p', 'key', sealed.subarray(0, 3)), StoreError)
+  assert.equal(unsealValue('p', 'key', sealed).toString(), 'payload')
+  assert.throws(() => unsealValue('p', 'other', sealed), StoreError)
+  assert.throws(() => unsealValue('p', 'key', sealed.subarray(0, 3)), StoreError)
   for (let bit = 0; bit < sealed.length * 8; bit++) {
     const damaged = Buffer.from(sealed)
     damaged[bit >> 3]! ^= 1 << (bit & 7)
-    assert.throws(() => openValue('p', 'key', damaged), StoreError)
+    assert.throws(() => unsealValue('p', 'key', damaged), StoreError)
   }
 })

@@ -20,7 +20,7 @@ import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } fr
 
 /** Read-ahead of an iteration; the library's 16 KiB would cost a thread-pool trip per few rows. */
 const ITERATE_AHEAD_BYTES = 1 << 20
-/** The first page is small, as many readers want only a few rows. */
+/** Rows per read of an iteration. The first page is small, because many readers want only a few rows. */
 const PAGE_ROWS = { first: 32, max: 1024 }
 
 /** Written to test for free space, see {@link checkSpaceToReopen}. LevelDB ignores files with unknown names. */
@@ -69,7 +69,7 @@ export class LevelStore implements KeyValueStore {
 
   async get(key: string): Promise<Buffer | null> {
     const sealed = await this.#read((handle) => handle.get(key))
-    return sealed === undefined ? null : openValue(this.path, key, sealed)
+    return sealed === undefined ? null : unsealValue(this.path, key, sealed)
   }
 
   batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void> {
@@ -99,7 +99,7 @@ export class LevelStore implements KeyValueStore {
         })
         if (rows.length === 0) return
         pageRows = Math.min(PAGE_ROWS.max, 4 * pageRows)
-        for (const [key, sealed] of rows) yield [key, openValue(this.path, key, sealed)]
+        for (const [key, sealed] of rows) yield [key, unsealValue(this.path, key, sealed)]
         lastKey = rows.at(-1)![0]
       }
     } finally {
@@ -138,7 +138,7 @@ export class LevelStore implements KeyValueStore {
     }
   }
 
-  /** If there is not enough disk space to reopen, the old handle stays open for reading. */
+  /** Replaces the handle. If there is not enough disk space for that, the old handle stays open for reading. */
   async #reopen(): Promise<void> {
     await this.#writing
     if (this.#isClosed) throw this.#storeError('open', new Error('it is closed'))
@@ -235,7 +235,7 @@ async function removeProbe(path: string): Promise<void> {
 }
 
 /**
- * Resolves if there is enough disk space to reopen the store. Errors: those of the file system, mostly ENOSPC.
+ * Resolves if there is enough disk space to reopen the store. Errors: file system errors, mostly ENOSPC.
  *
  * When LevelDB opens, it writes the content of its logs into a table and creates a log and a manifest. On a full disk
  * that fails, and then nothing can be read either. This check writes, syncs and deletes a file of the required size. It
@@ -253,7 +253,7 @@ async function checkSpaceToReopen(path: string): Promise<void> {
 }
 
 /**
- * The envelope of stored values:
+ * Wraps a payload in the envelope in which values are stored (each field follows its byte position):
  * ```
  * 0 version int8 = 1   1 crc uint32 (CRC-32C of key and payload)   5 payload
  * ```
@@ -267,12 +267,14 @@ export function sealValue(key: string, payload: Buffer): Buffer {
   return sealed
 }
 
-/** Checks and unwraps; the payload is a view of `sealed`. Errors: STORE_VALUE_CORRUPT. */
-export function openValue(path: string, key: string, sealed: Buffer): Buffer {
-  if (sealed.length < VALUE_OVERHEAD_BYTES) throw corrupt(path, key, `is ${sealed.length} bytes long`)
-  if (sealed[0] !== VALUE_VERSION) throw corrupt(path, key, `has format version ${sealed[0]}, not ${VALUE_VERSION}`)
+/** Verifies the envelope and returns the payload, as a view of `sealed`. Errors: STORE_VALUE_CORRUPT. */
+export function unsealValue(path: string, key: string, sealed: Buffer): Buffer {
+  if (sealed.length < VALUE_OVERHEAD_BYTES) throw corruptValueError(path, key, `is ${sealed.length} bytes long`)
+  if (sealed[0] !== VALUE_VERSION)
+    throw corruptValueError(path, key, `has format version ${sealed[0]}, not ${VALUE_VERSION}`)
   const payload = sealed.subarray(VALUE_OVERHEAD_BYTES)
-  if (sealed.readUInt32BE(1) !== checksum(key, payload)) throw corrupt(path, key, 'does not match its checksum')
+  if (sealed.readUInt32BE(1) !== checksum(key, payload))
+    throw corruptValueError(path, key, 'does not match its checksum')
   return payload
 }
 
@@ -280,7 +282,7 @@ function checksum(key: string, payload: Buffer): number {
   return crc32c(payload, 0, payload.length, crc32c(Buffer.from(key)))
 }
 
-function corrupt(path: string, key: string, what: string): StoreError {
+function corruptValueError(path: string, key: string, what: string): StoreError {
   return new StoreError('STORE_VALUE_CORRUPT', `the value of ${key} in ${path} ${what}`, {
     path,
     hint: 'The store is corrupt. Restore the data directory from a backup, or replace this broker with an empty one.',

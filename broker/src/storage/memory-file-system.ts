@@ -149,7 +149,7 @@ class MemoryFileHandle implements FileHandle {
   }
 
   async read(buffer: Uint8Array, position: number): Promise<number> {
-    this.#require('read', true)
+    this.#assertUsable('read', true)
     return this.#entry.file.read(buffer, position)
   }
 
@@ -158,7 +158,7 @@ class MemoryFileHandle implements FileHandle {
   }
 
   writeSync(buffers: readonly Uint8Array[], position: number): void {
-    this.#require('write', !this.#isReadonly)
+    this.#assertUsable('write', !this.#isReadonly)
     let at = position
     for (const buffer of buffers) {
       if (!this.#entry.file.write(buffer, at)) throw fileError('ENOSPC', 'write', this.path)
@@ -167,11 +167,11 @@ class MemoryFileHandle implements FileHandle {
   }
 
   async datasync(): Promise<void> {
-    this.#require('fdatasync', true)
+    this.#assertUsable('fdatasync', true)
   }
 
   async truncate(length: number): Promise<void> {
-    this.#require('ftruncate', !this.#isReadonly)
+    this.#assertUsable('ftruncate', !this.#isReadonly)
     this.#entry.file.truncate(length)
   }
 
@@ -180,13 +180,13 @@ class MemoryFileHandle implements FileHandle {
   }
 
   async close(): Promise<void> {
-    this.#require('close', true)
+    this.#assertUsable('close', true)
     this.#isOpen = false
     this.#entry.openCount--
     if (this.#entry.isRemoved && this.#entry.openCount === 0) this.#entry.file.free()
   }
 
-  #require(operation: string, isAllowed: boolean): void {
+  #assertUsable(operation: string, isAllowed: boolean): void {
     if (!this.#isOpen || !isAllowed) throw fileError('EBADF', operation, this.path)
   }
 }

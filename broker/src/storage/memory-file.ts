@@ -33,14 +33,14 @@ export class MemoryFile {
 
   /** @returns false if the memory limit was reached; a prefix may have been written. */
   write(bytes: Uint8Array, position: number): boolean {
-    for (let done = 0; done < bytes.length; ) {
-      const at = position + done
+    for (let writtenBytes = 0; writtenBytes < bytes.length; ) {
+      const at = position + writtenBytes
       const start = at % BLOCK_BYTES
-      const block = this.#blockAt(Math.floor(at / BLOCK_BYTES))
+      const block = this.#getOrAllocateBlock(Math.floor(at / BLOCK_BYTES))
       if (block === null) return false
-      const part = bytes.subarray(done, done + BLOCK_BYTES - start)
+      const part = bytes.subarray(writtenBytes, writtenBytes + BLOCK_BYTES - start)
       block.set(part, start)
-      done += part.length
+      writtenBytes += part.length
       this.#length = Math.max(this.#length, at + part.length)
     }
     return true
@@ -63,7 +63,7 @@ export class MemoryFile {
     this.#length = 0
   }
 
-  #blockAt(index: number): Buffer | null {
+  #getOrAllocateBlock(index: number): Buffer | null {
     const known = this.#blocks[index] ?? null
     if (known !== null) return known
     if (!this.#budget.reserve(BLOCK_BYTES)) return null

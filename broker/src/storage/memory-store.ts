@@ -6,7 +6,7 @@ import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } fr
 import type { MemoryBudget } from './memory-budget.ts'
 
 /** Approximate overhead of a row in addition to its key and value. */
-const ROW_BYTES = 200
+const ROW_OVERHEAD_BYTES = 200
 
 export class MemoryStore implements KeyValueStore {
   readonly #budget: MemoryBudget
@@ -48,7 +48,7 @@ export class MemoryStore implements KeyValueStore {
   async *iterate({ from, to }: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
     this.#keys ??= [...this.#rows.keys()].sort()
     const rows: (readonly [string, Buffer])[] = []
-    for (let i = firstFrom(this.#keys, from); i < this.#keys.length && this.#keys[i]! < to; i++) {
+    for (let i = lowerBound(this.#keys, from); i < this.#keys.length && this.#keys[i]! < to; i++) {
       rows.push([this.#keys[i]!, this.#rows.get(this.#keys[i]!)!])
     }
     yield* rows
@@ -60,11 +60,11 @@ export class MemoryStore implements KeyValueStore {
 }
 
 function sizeOf(key: string, value: Buffer): number {
-  return ROW_BYTES + key.length + value.length
+  return ROW_OVERHEAD_BYTES + key.length + value.length
 }
 
 /** Index of the first key that is not before `from`. */
-function firstFrom(keys: readonly string[], from: string): number {
+function lowerBound(keys: readonly string[], from: string): number {
   let low = 0
   let high = keys.length
   while (low < high) {

@@ -186,7 +186,7 @@ class NodeFileHandle implements FileHandle {
   readonly path: string
   readonly #descriptor: number
   readonly #syncs: DeviceSyncs | null
-  /** Null before the first sync. */
+  /** The function that syncs this file, chosen at the first sync; null before it. */
   #sync: Sync | null = null
 
   constructor(path: string, descriptor: number, syncs: DeviceSyncs | null) {
@@ -206,22 +206,22 @@ class NodeFileHandle implements FileHandle {
   }
 
   async write(buffers: readonly Uint8Array[], position: number): Promise<void> {
-    let rest = buffers
+    let remaining = buffers
     let at = position
-    while (rest.length > 0) {
-      const written = await this.#writeSome(headOf(rest, WRITE_BYTES_MAX), at)
+    while (remaining.length > 0) {
+      const written = await this.#writeSome(firstBytesOf(remaining, WRITE_BYTES_MAX), at)
       at += written
-      rest = dropWritten(rest, written)
+      remaining = dropWritten(remaining, written)
     }
   }
 
   writeSync(buffers: readonly Uint8Array[], position: number): void {
-    let rest = buffers
+    let remaining = buffers
     let at = position
-    while (rest.length > 0) {
-      const written = fs.writevSync(this.#descriptor, rest, at)
+    while (remaining.length > 0) {
+      const written = fs.writevSync(this.#descriptor, remaining, at)
       at += written
-      rest = dropWritten(rest, written)
+      remaining = dropWritten(remaining, written)
     }
   }
 
@@ -274,7 +274,7 @@ function promisified(start: (done: (error: Error | null) => void) => void): Prom
   return new Promise((resolve, reject) => start((error) => (error ? reject(error) : resolve())))
 }
 
-function headOf(buffers: readonly Uint8Array[], bytesMax: number): readonly Uint8Array[] {
+function firstBytesOf(buffers: readonly Uint8Array[], bytesMax: number): readonly Uint8Array[] {
   let remainingBytes = bytesMax
   for (const [index, buffer] of buffers.entries()) {
     if (buffer.length <= remainingBytes) {
@@ -293,9 +293,9 @@ function dropWritten(buffers: readonly Uint8Array[], written: number): readonly 
   let skip = written
   for (const [index, buffer] of buffers.entries()) {
     if (skip < buffer.length) {
-      const rest = buffers.slice(index)
-      rest[0] = buffer.subarray(skip)
-      return rest
+      const remaining = buffers.slice(index)
+      remaining[0] = buffer.subarray(skip)
+      return remaining
     }
     skip -= buffer.length
   }

@@ -120,7 +120,7 @@ test('reads wait while the store is being reopened', async () => {
   await assert.rejects(store.get('k1'), /cannot be read/)
 })
 
-test('after giveUp failing writes are rejected instead of repeated', async () => {
+test('after stopRetrying failing writes are rejected instead of repeated', async () => {
   const { disk, clock, lost, store } = recovering()
   disk.failWrites()
   const written = store.batch([put('k1')], { sync: true })

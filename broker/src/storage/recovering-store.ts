@@ -27,7 +27,7 @@ export interface RecoveringStoreOptions {
 
 /** Reports whether a store's writes are stalled by a disk problem, for callers that must not block on them. */
 export interface WriteStall {
-  /** The recurring error; null while writes succeed, and during the first retry after a failure. */
+  /** The error with which writes keep failing; null while writes succeed, and during the first retry. */
   readonly stalledBy: StoreError | null
   /**
    * Calls `listener` when a stall begins.
@@ -96,7 +96,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     }
   }
 
-  /** As {@link get}; continues after the last visited key. */
+  /** Waits while the store cannot be read, and then continues after the last visited key. */
   async *iterate({ from, to }: KeyRange): AsyncGenerator<readonly [key: string, value: Buffer]> {
     for (let next = from; ; ) {
       try {
@@ -180,7 +180,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
       }
     }
     this.#recordRecovery()
-    this.#noteUnsynced(sync ? [] : operations, sync ? 0 : sizeBytes)
+    this.#trackUnsynced(sync ? [] : operations, sync ? 0 : sizeBytes)
   }
 
   /** Reopens the store and replays the unsynced writes, which the failure may have lost. */
@@ -188,10 +188,11 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     const { store } = this.#options
     await store.reopen()
     if (this.#unsynced.length > 0) await store.batch(this.#unsynced, { sync: true })
-    this.#noteUnsynced([], 0)
+    this.#trackUnsynced([], 0)
   }
 
-  #noteUnsynced(operations: readonly StoreOperation[], sizeBytes: number): void {
+  /** Keeps unsynced operations for replay. A size of 0 means that everything is synced, and clears the list. */
+  #trackUnsynced(operations: readonly StoreOperation[], sizeBytes: number): void {
     if (sizeBytes === 0) {
       this.#unsynced = []
       this.#unsyncedBytes = 0
@@ -214,9 +215,9 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     if (this.#finalError !== null) throw error
     if (isFirst) this.#options.onFailure(error)
     else {
-      const hasBegun = this.#stalledBy === null
+      const isNewStall = this.#stalledBy === null
       this.#stalledBy = error
-      if (hasBegun) this.#listeners.notify()
+      if (isNewStall) this.#listeners.notify()
     }
   }
 

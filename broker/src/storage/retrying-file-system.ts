@@ -77,15 +77,14 @@ export class RetryingFileSystem implements FileSystem {
     try {
       return await operation()
     } catch (error) {
-      if (!this.#canWait(error)) throw error
-      return await this.#wait(operation, error)
+      if (!this.#shouldRetry(error)) throw error
+      return await this.#retryWithBackoff(operation, error)
     }
   }
 
-  /** Retries the call with backoff. */
-  async #wait<T>(operation: () => Promise<T>, first: unknown): Promise<T> {
+  async #retryWithBackoff<T>(operation: () => Promise<T>, firstError: unknown): Promise<T> {
     const { clock, release, onShortage } = this.#options
-    if (++this.#waitingCount === 1) onShortage(shortageOf(first) === 'memory' ? 'memory' : 'files', first)
+    if (++this.#waitingCount === 1) onShortage(shortageOf(firstError) === 'memory' ? 'memory' : 'files', firstError)
     try {
       for (let delayMs = RETRY_MIN_MS; ; delayMs = Math.min(RETRY_MAX_MS, delayMs * 2)) {
         release()
@@ -93,7 +92,7 @@ export class RetryingFileSystem implements FileSystem {
         try {
           return await operation()
         } catch (error) {
-          if (!this.#canWait(error)) throw error
+          if (!this.#shouldRetry(error)) throw error
         }
       }
     } finally {
@@ -101,7 +100,7 @@ export class RetryingFileSystem implements FileSystem {
     }
   }
 
-  #canWait(error: unknown): boolean {
+  #shouldRetry(error: unknown): boolean {
     const shortage = shortageOf(error)
     return !this.#isClosing && shortage !== null && shortage !== 'disk' && !isFailedSync(error)
   }

@@ -11,7 +11,7 @@ export interface SharedSyncPolicyOptions {
   readonly sharedCountMin: number
 }
 
-/** `gather`: share, but first let the requests of the current event loop turn arrive. */
+/** `gather` means a shared sync that first lets the other requests of the current event loop turn arrive. */
 export type SyncDecision = 'share' | 'gather' | 'separate'
 
 /**
@@ -44,7 +44,7 @@ const PAUSE_RESET_MS = 60_000
 /** All times are of the monotonic clock. */
 export class SharedSyncPolicy {
   readonly #options: SharedSyncPolicyOptions
-  /** Moving average; null before the first separate sync. */
+  /** The moving average of the duration of separate syncs; null before the first one. */
   #separateMs: number | null = null
   #excessMs = 0
   #busyUntilMs = Number.NEGATIVE_INFINITY

@@ -23,7 +23,7 @@ export interface SharedSync {
 
 const OLDEST_KERNEL = { major: 5, minor: 17 }
 /** The `statfs` magic numbers of ext4 and XFS. */
-export const FILE_SYSTEMS: ReadonlySet<number> = new Set([0xef53, 0x58465342])
+export const SUPPORTED_FILE_SYSTEM_TYPES: ReadonlySet<number> = new Set([0xef53, 0x58465342])
 
 /**
  * Must be called before anything is written to the directory.
@@ -31,7 +31,7 @@ export const FILE_SYSTEMS: ReadonlySet<number> = new Set([0xef53, 0x58465342])
  */
 export function openSharedSync(directory: string, syncFileSystem: SyncFileSystem): SharedSync | null {
   if (process.platform !== 'linux' || !reportsAllSyncErrors(release())) return null
-  if (!FILE_SYSTEMS.has(fs.statfsSync(directory).type)) return null
+  if (!SUPPORTED_FILE_SYSTEM_TYPES.has(fs.statfsSync(directory).type)) return null
   // Kept open for the life of the process, because a descriptor reports only errors that occur after it was opened.
   const descriptor = fs.openSync(directory, fs.constants.O_RDONLY)
   return {

@@ -1,4 +1,4 @@
-/** Verifies the key-value store of an unused data directory, such as a backup, without modifying it. */
+/** Verifies the key-value store of an offline data directory, such as a backup, without modifying it. */
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { LevelStore } from './level-store.ts'
  * Reads every row of a temporary copy of the store. A copy is used because opening a store changes its files.
  *
  * @param dataDir a broker's data directory.
- * @returns why the store cannot be used, or null. Errors: those of the file system.
+ * @returns why the store cannot be used, or null. Errors: file system errors.
  */
 export async function verifyStore(dataDir: string): Promise<string | null> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-store-'))

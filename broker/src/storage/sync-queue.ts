@@ -3,7 +3,7 @@
  * for all waiting files. With hundreds of busy partitions, separate syncs cost more CPU time than all other work on
  * their batches.
  *
- * Linux records a write-back error in two places, on the file and on the file system, and reports each record once. The
+ * Linux records a write-back error in two places, on the file and on the file system, and each reports it once. The
  * lost pages count as clean, so after a failed `syncfs` the next one succeeds without writing them. Only the file's own
  * `fdatasync` still reports the loss. A shared sync that times out is *abandoned*, and is treated like a failed one.
  *
@@ -65,7 +65,7 @@ export class SyncQueue {
   /** Requests that need a separate sync, oldest first. */
   #unconfirmed: Request[] = []
   #sequence = 0
-  /** Number of shared syncs that have ended after they failed or were abandoned. */
+  /** Incremented when a failed or abandoned shared sync ends, which makes every descriptor need a separate sync. */
   #epoch = 0
   #separateCount = 0
   /** Whether requests are waiting for a running or imminent shared sync. New shareable requests wait for the next. */

@@ -55,27 +55,27 @@ export class BrokerCore {
   readonly registry: ReplicaRegistry
   readonly environment: PartitionContext
   readonly clients: ClientServices
-  readonly logged: readonly LoggedLine[]
+  readonly logLines: readonly LoggedLine[]
   /** Replicas reported as lost. */
   readonly lost: readonly LostReplica[]
   readonly #core: ProductionCore
 
-  private constructor(core: ProductionCore, logged: readonly LoggedLine[], lost: readonly LostReplica[]) {
+  private constructor(core: ProductionCore, logLines: readonly LoggedLine[], lost: readonly LostReplica[]) {
     this.#core = core
     this.controller = core.controller
     this.registry = core.registry
     this.environment = core.environment
     this.clients = core.clients
-    this.logged = logged
+    this.logLines = logLines
     this.lost = lost
   }
 
   static async start(options: BrokerCoreOptions): Promise<BrokerCore> {
     const { fileSystem, store, clock, topicsDirectory, metadataDirectory, seed = 1 } = options
-    const logged: LoggedLine[] = []
+    const logLines: LoggedLine[] = []
     const lost: LostReplica[] = []
     const log = (level: LoggedLine['level']) => (fields: object, message: string) => {
-      logged.push({ level, fields, message })
+      logLines.push({ level, fields, message })
     }
     // Each start draws different ids, because commands with a reused id are treated as retries.
     const random = seededRandom(seed * 1_000_003 + startCount++)
@@ -131,7 +131,7 @@ export class BrokerCore {
       clients: { ...testClients(), ...options.clients },
       logger: { info: log('info'), warn: log('warn'), error: log('error') },
     })
-    return new BrokerCore(core, logged, lost)
+    return new BrokerCore(core, logLines, lost)
   }
 
   async createTopic(name: string, partitionCount = 1, configs: Record<string, string> = {}): Promise<void> {

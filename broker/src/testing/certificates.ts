@@ -11,8 +11,8 @@ export function newAuthority(name = 'Test authority'): KeyedCertificate {
 }
 
 /** Issues a certificate for `localhost` and 127.0.0.1 that expires in `days`. */
-export function newServerCertificate(authority: KeyedCertificate, name = 'broker', days = 90): KeyedCertificate {
-  return issueCertificate(authority, {
+export function newServerCertificate(ca: KeyedCertificate, name = 'broker', days = 90): KeyedCertificate {
+  return issueCertificate(ca, {
     subject: { commonName: name },
     hosts: ['localhost', '127.0.0.1'],
     usages: ['server', 'client'],
@@ -21,9 +21,9 @@ export function newServerCertificate(authority: KeyedCertificate, name = 'broker
   })
 }
 
-export function newClientCertificate(authority: KeyedCertificate, name: string): KeyedCertificate {
+export function newClientCertificate(ca: KeyedCertificate, name: string): KeyedCertificate {
   const notAfter = new Date(Date.now() + DAY_MS)
-  return issueCertificate(authority, {
+  return issueCertificate(ca, {
     subject: { commonName: name, organization: 'test' },
     usages: ['client'],
     notAfter,

@@ -40,7 +40,7 @@ export interface RoundOptions {
   readonly replicatedEnd?: number
   readonly committedEnd?: number
   /** Base offsets of the batches that must not be merged. Default: none. Null disables merging. */
-  readonly remembered?: ReadonlySet<number> | null
+  readonly trackedBaseOffsets?: ReadonlySet<number> | null
   readonly throttle?: (bytes: number) => Promise<void>
   readonly isReplicated?: (end: number) => boolean
 }
@@ -102,7 +102,7 @@ export class CompactedLog {
     this.pushBatch(markerBatch({ ...end, baseOffset: this.log.logEndOffset, epoch }))
   }
 
-  pushLeader(epoch: number): void {
+  pushLeaderChange(epoch: number): void {
     this.pushBatch(leaderChangeBatch(this.log.logEndOffset, epoch))
   }
 
@@ -119,7 +119,7 @@ export class CompactedLog {
       config: COMPACTION_CONFIG,
       committedEnd: toOffset(options.committedEnd ?? flushedEndOffset),
       replicatedEnd: options.replicatedEnd ?? flushedEndOffset,
-      remembered: options.remembered === undefined ? new Set() : options.remembered,
+      trackedBaseOffsets: options.trackedBaseOffsets === undefined ? new Set() : options.trackedBaseOffsets,
       mapBytesMax: options.mapBytesMax ?? 1 << 20,
       throttle: options.throttle ?? (async () => undefined),
       isReplicated: options.isReplicated ?? (() => true),
@@ -129,11 +129,11 @@ export class CompactedLog {
   /** Asserts that the log matches the model. */
   async check(maxBytes = 700): Promise<CompactedContent> {
     this.log.checkInvariants()
-    return this.model.assertMatches(await readAll(this.log, maxBytes), this.firstBatch)
+    return this.model.assertMatches(await readAll(this.log, maxBytes), this.firstBatchOffset)
   }
 
   /** Base offset of the first batch that a read returns. */
-  get firstBatch(): Offset {
+  get firstBatchOffset(): Offset {
     return this.log.segments[0]!.baseOffset
   }
 }

@@ -83,7 +83,7 @@ export class CompactedModel {
   }
 
   /** Returns the offset of the first record in `bytes` at or after this timestamp, or null. */
-  static firstAt(bytes: Buffer, timestampMs: number): number | null {
+  static firstOffsetAt(bytes: Buffer, timestampMs: number): number | null {
     for (const { position, header } of iterateBatches(bytes)) {
       if (header.control) continue
       for (const { offset, timestamp } of decodeBatchSync(bytes, position)) if (timestamp >= timestampMs) return offset
@@ -109,8 +109,8 @@ export class CompactedModel {
         this.#batches.findIndex((each) => each.lastOffset === lastOffset) + 1,
       )
       batchIndex += merged.length
-      const isWhole = merged[0]?.baseOffset === baseOffset && merged.every((each) => each.epoch === epoch)
-      assert.ok(isWhole, `the batch at ${baseOffset} has different offsets or a different epoch`)
+      const coversWrittenBatches = merged[0]?.baseOffset === baseOffset && merged.every((each) => each.epoch === epoch)
+      assert.ok(coversWrittenBatches, `the batch at ${baseOffset} has different offsets or a different epoch`)
       const isMerged = merged.length > 1 || merged[0]!.control !== control
       assert.ok(!isMerged || (header.recordCount === 0 && !control), `records are merged at ${baseOffset}`)
       end = lastOffset + 1

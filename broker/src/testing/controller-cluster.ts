@@ -112,7 +112,7 @@ export class ControllerCluster {
   }
 
   /** Advances time until `result` settles. */
-  async within<Result>(result: Promise<Result>, stepMs = 50, limitMs = 60_000): Promise<Result> {
+  async runUntilSettled<Result>(result: Promise<Result>, stepMs = 50, limitMs = 60_000): Promise<Result> {
     let isSettled = false
     const watched = result.finally(() => {
       isSettled = true

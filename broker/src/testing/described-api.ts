@@ -73,8 +73,8 @@ export function checkDescribed(method: string, path: string, { status, text, jso
     return
   }
   const { errors } = validate(json, schema, '2020-12', SCHEMAS, true)
-  const faults = errors.map(({ instanceLocation, error }) => `${instanceLocation}: ${error}`)
-  assert.deepEqual(faults, [], `${operation.operationId} does not respond as documented: ${text.slice(0, 1000)}`)
+  const violations = errors.map(({ instanceLocation, error }) => `${instanceLocation}: ${error}`)
+  assert.deepEqual(violations, [], `${operation.operationId} does not respond as documented: ${text.slice(0, 1000)}`)
 }
 
 /** Returns the schema with its `allOf` parts merged in, and with additional properties forbidden by default. */

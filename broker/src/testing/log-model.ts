@@ -142,7 +142,7 @@ export async function assertMatchesModel(log: PartitionLog, model: LogModel): Pr
     'the open transactions differ',
   )
   assert.deepEqual(
-    await log.transactions.aborted(log.logStartOffset, end),
+    await log.transactions.abortedTransactions(log.logStartOffset, end),
     aborted
       .filter(({ lastOffset }) => lastOffset >= log.logStartOffset)
       .sort((left, right) => left.firstOffset - right.firstOffset),

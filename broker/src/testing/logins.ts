@@ -23,14 +23,14 @@ export function openLogins(): LoginApi {
 /** A broker's authentication service, with its audit log captured. */
 export class TestLogins {
   readonly api: LoginApi
-  readonly audited: AuditEvent[] = []
+  readonly auditEvents: AuditEvent[] = []
   #security: SecurityImage = { ...EMPTY_SECURITY, secret: 'ab'.repeat(32) }
 
   constructor(rules: Partial<LoginRules> = {}, clock: Clock = SYSTEM_CLOCK) {
     this.api = new LoginApi({
       rules: { ...NO_LOGINS, ...rules },
       image: () => ({ security: this.#security }),
-      audit: { write: (event) => this.audited.push(event) },
+      audit: { write: (event) => this.auditEvents.push(event) },
       clock,
       logger: { warn: () => undefined },
     })

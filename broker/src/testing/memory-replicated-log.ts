@@ -58,6 +58,7 @@ export class MemoryLogCluster {
     this.notify()
   }
 
+  /** Starts a new term that has no leader. */
   depose(): void {
     this.leaderId = null
     this.leaderEpoch++
@@ -96,11 +97,11 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   readFault: StratalogError | null = null
   #isBehind = false
   /** The committed end offset that the replica reports while it is behind. */
-  #seenEnd = 0
+  #staleCommittedEnd = 0
   /** The first readable offset. A test raises it to simulate a leader that has deleted older records. */
   logStartOffset = 0
   /** If set, new appends are rejected with this error, as on a full disk. Appends in flight continue. */
-  refusal: StratalogError | null = null
+  appendFault: StratalogError | null = null
   /** Number of calls to `read`. */
   readCount = 0
 
@@ -111,7 +112,7 @@ export class MemoryReplicatedLog implements ReplicatedLog {
 
   /** While `isBehind` is set, the replica sees no new commits. */
   setBehind(isBehind: boolean): void {
-    this.#seenEnd = this.committedEnd
+    this.#staleCommittedEnd = this.committedEnd
     this.#isBehind = isBehind
     this.notify()
   }
@@ -135,7 +136,7 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   }
 
   get committedEnd(): number {
-    return this.#isBehind ? this.#seenEnd : this.#cluster.committedEnd
+    return this.#isBehind ? this.#staleCommittedEnd : this.#cluster.committedEnd
   }
 
   get logEndOffset(): number {
@@ -147,7 +148,7 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   }
 
   append(batch: Buffer): PendingAppend {
-    if (this.refusal !== null) return { position: null, committed: Promise.reject(this.refusal) }
+    if (this.appendFault !== null) return { position: null, committed: Promise.reject(this.appendFault) }
     if (this.isLeader) return this.#cluster.append(batch)
     return { position: null, committed: Promise.reject(new StratalogError('NOT_LEADER_OR_FOLLOWER')) }
   }

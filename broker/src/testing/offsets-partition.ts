@@ -95,13 +95,13 @@ export function join(partition: GroupCoordinatorPartition, groupId = 'g', member
 /** A heartbeat in flight. `outcome` is null until it completes, and then holds the response or the error code. */
 export class PendingHeartbeat {
   outcome: HeartbeatResponse | string | null = null
-  #isGone = false
-  #onGone: () => void = () => undefined
+  #isDisconnected = false
+  #onDisconnect: () => void = () => undefined
 
   constructor(partition: GroupCoordinatorPartition, request: HeartbeatRequest, maxWaitMs = 60_000) {
     const onGone = (listener: () => void): void => {
-      this.#onGone = listener
-      if (this.#isGone) listener()
+      this.#onDisconnect = listener
+      if (this.#isDisconnected) listener()
     }
     active(partition)
       .heartbeat(request, { maxWaitMs, onGone })
@@ -116,9 +116,9 @@ export class PendingHeartbeat {
   }
 
   /** Simulates the sender disconnecting. */
-  leave(): void {
-    this.#isGone = true
-    this.#onGone()
+  disconnect(): void {
+    this.#isDisconnected = true
+    this.#onDisconnect()
   }
 
   get response(): HeartbeatResponse | null {
@@ -140,12 +140,12 @@ export function commit(
   return active(partition).run(groupId, (shard, nowMs) => shard.offsets.commit(groupId, null, offsets, nowMs))
 }
 
-export async function fetched(partition: GroupCoordinatorPartition, groupId = 'h'): Promise<number[]> {
+export async function fetchOffsets(partition: GroupCoordinatorPartition, groupId = 'h'): Promise<number[]> {
   const offsets = await active(partition).run(groupId, (shard) => shard.offsets.fetch(groupId, null, null))
   return offsets.map(({ offset }) => offset)
 }
 
-export async function codeOf(outcome: Promise<unknown>): Promise<string> {
+export async function errorCodeOf(outcome: Promise<unknown>): Promise<string> {
   const error = await outcome.then(
     () => null,
     (thrown: unknown) => thrown,
@@ -185,6 +185,7 @@ export async function startWithWaitingMember(maxWaitMs?: number): Promise<Waitin
   return { cluster, clock, partition, replica, request, memberEpoch, waiting }
 }
 
+/** Returns how long a member of the group `g` has been silent, according to the group's description. */
 export function silentMs(partition: GroupCoordinatorPartition, memberId: string): Promise<number | undefined> {
   return active(partition).run('g', (shard, nowMs) => {
     const description = shard.describe('g', nowMs)

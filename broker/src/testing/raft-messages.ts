@@ -139,19 +139,24 @@ function anyAppend(envelope: Arbitraries<{ group: string; from: number; to: numb
   })
   return fc
     .tuple(fc.record(envelope), shape)
-    .map(([{ group, from, to }, { prev, prevTerm, commit, later, batches }]) => {
-      const made: Buffer[] = []
+    .map(([{ group, from, to }, { prev, prevTerm, commit, later: termsAhead, batches }]) => {
+      const encodedBatches: Buffer[] = []
       let end = prev
       let epoch = prevTerm
       for (const each of batches) {
         if (each.kind === 'leader') epoch++
         const { recordCount, valueBytes } = each
-        if (each.kind === 'leader') made.push(leaderChangeBatch(end, epoch))
-        else if (each.kind === 'config') made.push(configBatch(end, epoch, each.change))
-        else made.push(dataBatch({ baseOffset: end, epoch, recordCount, valueBytes }))
+        if (each.kind === 'leader') encodedBatches.push(leaderChangeBatch(end, epoch))
+        else if (each.kind === 'config') encodedBatches.push(configBatch(end, epoch, each.change))
+        else encodedBatches.push(dataBatch({ baseOffset: end, epoch, recordCount, valueBytes }))
         end += each.kind === 'data' ? recordCount : 1
       }
-      const append = appendMessage(group, { from: 0, to: 0 }, made, { prev, prevTerm, term: epoch + later, commit })
+      const append = appendMessage(group, { from: 0, to: 0 }, encodedBatches, {
+        prev,
+        prevTerm,
+        term: epoch + termsAhead,
+        commit,
+      })
       return { ...append, from, to } as Message<Buffer>
     })
 }

@@ -49,7 +49,7 @@ export interface ReplicaSetOptions {
   readonly seed?: number
   readonly config?: Partial<PartitionConfig>
   /** The free disk space that every broker sees. Default: ample. */
-  readonly room?: ReplicaDiskSpace
+  readonly diskSpace?: ReplicaDiskSpace
   /** Size of each broker's tail cache, which holds the newest batches. */
   readonly tailBytes?: number
   /** Catch-up read rate limit per broker; 0 = unlimited. */
@@ -73,6 +73,7 @@ export interface ReplicaHost {
   /** The error that prevented the partition from opening, or null. */
   failure: unknown
   generation: number
+  /** The replicas that this broker has reported as lost. */
   readonly lost: LostReplica[]
 }
 
@@ -247,7 +248,7 @@ export class ReplicaSet {
   }
 
   /** Waits for a serving leader. If `brokerIds` is given, the leader must be one of those brokers. */
-  async elected(brokerIds?: readonly number[]): Promise<Partition> {
+  async awaitLeader(brokerIds?: readonly number[]): Promise<Partition> {
     const isElected = (): boolean =>
       this.leaderId !== null && (brokerIds === undefined || brokerIds.includes(this.leaderId))
     await this.until(isElected, 'a leader')
@@ -275,7 +276,7 @@ export class ReplicaSet {
 
   /** Runs until every open replica has everything that is committed. */
   async runUntilCaughtUp(): Promise<void> {
-    await this.elected()
+    await this.awaitLeader()
     const isCaughtUp = (): boolean => {
       const ends = this.partitions.map((partition) => partition.bounds())
       const end = Math.max(...ends.map(({ logEndOffset }) => logEndOffset))
@@ -318,8 +319,8 @@ export class ReplicaSet {
         const { logStartOffset, highWatermark, logEndOffset, leaderEpoch } = partition.bounds()
         const { leaderId, members } = partition.describe()
         const state = partition.state()
-        const shown = state.kind === 'serving' ? 'serving' : state.error.code
-        return `${brokerId}: ${shown} epoch ${leaderEpoch} leader ${leaderId} log ${logStartOffset}..${highWatermark}..${logEndOffset} voters ${members.voters} learners ${members.learners}`
+        const stateText = state.kind === 'serving' ? 'serving' : state.error.code
+        return `${brokerId}: ${stateText} epoch ${leaderEpoch} leader ${leaderId} log ${logStartOffset}..${highWatermark}..${logEndOffset} voters ${members.voters} learners ${members.learners}`
       })
       .join('; ')
   }
@@ -333,8 +334,8 @@ export class ReplicaSet {
   }
 
   /**
-   * Reports the peer as lost once a link has been cut for `CUT_DETECTION_MS`, as the real network does. An idle Raft group
-   * sends no messages, so it would not detect the cut by itself.
+   * Reports the peer as lost once a link has been cut for `CUT_DETECTION_MS`, as the real network does. An idle Raft
+   * group sends no messages, so it would not detect the cut by itself.
    */
   #noticeCuts(): void {
     for (const cut of this.#cuts.values()) {
@@ -394,10 +395,10 @@ export class ReplicaSet {
       ticks,
       flushedEnds: new FlushedEndRecorder(this.clock),
       meters: new RaftMeters(this.clock),
-      diskSpace: this.#options.room ?? AMPLE_DISK_SPACE,
+      diskSpace: this.#options.diskSpace ?? AMPLE_DISK_SPACE,
       transport: { send },
       random: this.random,
-      catchUp: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),
+      catchUpThrottle: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),
       onReplicaLost: (replica) => lost.push(replica),
       onLeadership: () => undefined,
       traffic: new BrokerTraffic(),

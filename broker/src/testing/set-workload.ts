@@ -20,10 +20,10 @@ class Writer {
   /** Violations found so far. */
   readonly failures: string[] = []
   #nextSequence = 0
-  #inFlight = 0
+  #inFlightCount = 0
   /** Incremented at each resend. Responses to earlier attempts are ignored, because their batches are sent again. */
   #attempt = 0
-  #resend = false
+  #mustResend = false
 
   constructor(producerId: number) {
     this.producerId = producerId
@@ -31,37 +31,37 @@ class Writer {
 
   /** Sends batches until `IN_FLIGHT_MAX` are in flight or all `batchCount` have been sent. */
   send(partition: Partition, batchCount: number, valueBytes: number): void {
-    if (this.#resend) {
-      this.#resend = false
+    if (this.#mustResend) {
+      this.#mustResend = false
       this.#attempt++
-      this.#inFlight = 0
+      this.#inFlightCount = 0
       this.#nextSequence = this.acknowledged.size
     }
-    while (this.#inFlight < IN_FLIGHT_MAX && this.#nextSequence < batchCount && !this.#resend)
+    while (this.#inFlightCount < IN_FLIGHT_MAX && this.#nextSequence < batchCount && !this.#mustResend)
       this.#sendNext(partition, valueBytes)
   }
 
   /** Schedules a resend, because the batches in flight may never get a response. */
   onLeaderChanged(): void {
-    this.#resend = true
+    this.#mustResend = true
   }
 
   #sendNext(partition: Partition, valueBytes: number): void {
     const sequence = this.#nextSequence++
     const attempt = this.#attempt
-    this.#inFlight++
+    this.#inFlightCount++
     const { producerId } = this
     const batch = clientBatch(`p${producerId}.${sequence}`, { producerId, baseSequence: sequence, valueBytes })
     partition.produce(batch, { acks: 'all', timeoutMs: 1e9 }, (outcome) => {
       if (attempt !== this.#attempt) return
-      this.#inFlight--
+      this.#inFlightCount--
       if (outcome.kind === 'error') {
         // After one batch is rejected, the batches behind it fail as out of order. That is not a violation.
-        const followsRejection = this.#resend
-        this.#resend = true
+        const followsRejection = this.#mustResend
+        this.#mustResend = true
         if (outcome.error.retriable || followsRejection) return
         this.failures.push(`p${producerId}.${sequence}: ${outcome.error.code} ${outcome.error.message}`)
-      } else if (!this.#resend) {
+      } else if (!this.#mustResend) {
         if (sequence !== this.acknowledged.size)
           this.failures.push(`p${producerId}.${sequence}: acknowledged out of order`)
         this.acknowledged.set(sequence, outcome.baseOffset)
@@ -109,13 +109,17 @@ export class SetWorkload {
   async verify(partition: Partition): Promise<void> {
     const found = await labelsIn(partition)
     const byLabel = new Map<string, number>()
-    const last = new Map<string, number>()
+    const lastSequences = new Map<string, number>()
     for (const [offset, label] of found) {
       assert.equal(byLabel.has(label), false, `${label} is duplicated`)
       byLabel.set(label, offset)
       const [producer, sequence] = label.split('.') as [string, string]
-      assert.equal(Number(sequence), (last.get(producer) ?? -1) + 1, `${label} after ${producer}.${last.get(producer)}`)
-      last.set(producer, Number(sequence))
+      assert.equal(
+        Number(sequence),
+        (lastSequences.get(producer) ?? -1) + 1,
+        `${label} after ${producer}.${lastSequences.get(producer)}`,
+      )
+      lastSequences.set(producer, Number(sequence))
     }
     for (const { producerId, acknowledged } of this.#writers) {
       for (const [sequence, offset] of acknowledged) {

@@ -66,7 +66,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
       }
       return startTestBroker({
         settings: { ...settings, ...brokerSettings },
-        dependencies: { aroundNetwork: links.around(id) },
+        dependencies: { aroundNetwork: links.networkWrapperFor(id) },
       })
     }),
   )
@@ -99,7 +99,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 class Links {
   readonly #ids: readonly number[]
   /** The cut links, such as `1-2`. */
-  readonly #cut = new Set<string>()
+  readonly #cutLinks = new Set<string>()
   /** The current peer network of each broker. A restart replaces the entry. */
   readonly #networks = new Map<number, CutPeers>()
 
@@ -107,9 +107,9 @@ class Links {
     this.#ids = ids
   }
 
-  around(id: number): (network: ConstructorParameters<typeof CutPeers>[0]) => CutPeers {
+  networkWrapperFor(id: number): (network: ConstructorParameters<typeof CutPeers>[0]) => CutPeers {
     return (network) => {
-      const cut = new CutPeers(network, (other) => this.#cut.has(linkOf(id, other)))
+      const cut = new CutPeers(network, (other) => this.#cutLinks.has(linkOf(id, other)))
       this.#networks.set(id, cut)
       return cut
     }
@@ -123,12 +123,12 @@ class Links {
         `cannot cut off unknown broker ${id}; the brokers are ${this.#ids.join(', ')}`,
       )
     }
-    for (const other of others) if (other !== brokerId) this.#cut.add(linkOf(brokerId, other))
+    for (const other of others) if (other !== brokerId) this.#cutLinks.add(linkOf(brokerId, other))
     this.#update()
   }
 
   heal(): void {
-    this.#cut.clear()
+    this.#cutLinks.clear()
     this.#update()
   }
 

@@ -25,7 +25,7 @@ export async function logFixture(): Promise<LogFixture> {
   const fileSystem = new FakeFileSystem()
   await fileSystem.makeDirectory('/data')
   let timers: (() => void)[] = []
-  const self: LogFixture = {
+  const fixture: LogFixture = {
     fileSystem,
     states: [],
     corruptions: [],
@@ -38,12 +38,12 @@ export async function logFixture(): Promise<LogFixture> {
     open: (config = {}, extra = {}) =>
       PartitionLog.open({
         directory: DIRECTORY,
-        fileSystem: self.fileSystem,
+        fileSystem: fixture.fileSystem,
         config: { ...DEFAULT_LOG_CONFIG, ...config },
         flusher: new Semaphore(8),
-        openFiles: new OpenFileCache({ fileSystem: self.fileSystem }),
+        openFiles: new OpenFileCache({ fileSystem: fixture.fileSystem }),
         clock: {
-          nowMs: () => self.nowMs,
+          nowMs: () => fixture.nowMs,
           schedule: (_delayMs, task) => {
             timers.push(task)
             return () => {
@@ -52,13 +52,13 @@ export async function logFixture(): Promise<LogFixture> {
           },
         },
         listener: {
-          onStateChange: (state) => self.states.push(state.kind),
-          onCorruption: (error) => self.corruptions.push(error.reason),
+          onStateChange: (state) => fixture.states.push(state.kind),
+          onCorruption: (error) => fixture.corruptions.push(error.reason),
         },
         ...extra,
       }),
   }
-  return self
+  return fixture
 }
 
 /** Appends `count` one-record batches to the log, and returns them. */
@@ -72,7 +72,7 @@ export function appendBatches(log: PartitionLog, count: number, valueBytes = 50,
   return batches
 }
 
-export async function code(promise: Promise<unknown>): Promise<string | null> {
+export async function errorCodeOf(promise: Promise<unknown>): Promise<string | null> {
   try {
     await promise
     return null
@@ -82,6 +82,6 @@ export async function code(promise: Promise<unknown>): Promise<string | null> {
 }
 
 /** Runs all microtasks that do not wait for a timer or a held sync. */
-export async function settle(): Promise<void> {
+export async function flushMicrotasks(): Promise<void> {
   for (let turn = 0; turn < 200; turn++) await null
 }

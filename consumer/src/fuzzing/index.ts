@@ -97,7 +97,7 @@ async function sampleFolder(): Promise<SampleFolder> {
   return sample
 }
 
-async function readChanged(input: Buffer): Promise<void> {
+async function readWithReplacedFile(input: Buffer): Promise<void> {
   const { folder, files } = await sampleFolder()
   const [path, content] = files[(input[0] ?? 0) % files.length]!
   await writeFile(path, input.subarray(1))
@@ -123,7 +123,7 @@ const replayFolder: FuzzTarget = {
   name: 'files/replay-folder',
   samples: async () =>
     (await sampleFolder()).files.map(([, content], index) => Buffer.concat([Buffer.of(index), content])),
-  parse: readChanged,
+  parse: readWithReplacedFile,
   isRefusal: (error) => error instanceof StratalogError && error.code !== 'UNKNOWN_SERVER_ERROR',
   weight: 1_000,
   close: async () => {

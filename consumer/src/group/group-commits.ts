@@ -115,19 +115,19 @@ export class GroupCommits {
 
   /** Commits the processed offsets of these partitions. Never rejects. */
   commitProcessed(partitions: readonly GroupPartition[], timeoutMs: number): Promise<CommitOutcome[]> {
-    return this.commit(() => partitions.flatMap(processedOf), timeoutMs)
+    return this.commit(() => partitions.flatMap(commitsForProcessed), timeoutMs)
   }
 
   /** Commits the start offsets of those partitions that have no committed offset. Must precede their first record. */
   commitStarts(partitions: readonly GroupPartition[]): void {
-    const starts = partitions.filter(({ committed }) => committed === null).flatMap(processedOf)
+    const starts = partitions.filter(({ committed }) => committed === null).flatMap(commitsForProcessed)
     if (starts.length > 0) void this.commit(() => starts, INTERVAL_COMMIT_TIMEOUT_MS)
   }
 
   /**
    * Commits `offset` and marks the records from there on as being processed, so that the next owner can identify a
    * poison record after a crash (poison-record-search.ts).
-   * @param former the partition of the previous window, whose processed offsets are committed in the same call.
+   * @param former the partition whose records were marked before, if any. Its processed offsets are committed too.
    */
   async commitWindowStart(
     partition: GroupPartition,
@@ -141,7 +141,7 @@ export class GroupCommits {
     // earlier one would be mistaken for log truncation.
     const leaderEpoch = Math.max(tracker.commitPosition(state).leaderEpoch, tracker.find(offset)?.leaderEpoch ?? -1)
     const start = commitOf(partition, { offset, leaderEpoch })
-    await this.commit(() => [...(former === null ? [] : processedOf(former)), start], timeoutMs)
+    await this.commit(() => [...(former === null ? [] : commitsForProcessed(former)), start], timeoutMs)
   }
 
   /**
@@ -156,7 +156,7 @@ export class GroupCommits {
   }
 
   /**
-   * Stages offsets in the group until the transaction ends; call {@link acknowledged} after it commits. Returns one
+   * Stages offsets in the group until the transaction ends; call {@link recordOutcomes} after it commits. Returns one
    * outcome per offset, in order.
    */
   stage(commits: readonly PartitionCommit[], transaction: TransactionId, timeoutMs: number): Promise<CommitOutcome[]> {
@@ -165,12 +165,12 @@ export class GroupCommits {
 
   async #commitNow(commits: readonly PartitionCommit[], deadlineMs: number): Promise<CommitOutcome[]> {
     const outcomes = await this.#send(commits, deadlineMs)
-    this.acknowledged(outcomes)
+    this.recordOutcomes(outcomes)
     return outcomes
   }
 
   /** Records the coordinator's responses. */
-  acknowledged(outcomes: readonly CommitOutcome[]): void {
+  recordOutcomes(outcomes: readonly CommitOutcome[]): void {
     const committed: (TopicPartition & { offset: number })[] = []
     for (const { commit, offset, error } of outcomes) {
       const { topic, partition, leaderEpoch = -1 } = commit
@@ -185,6 +185,7 @@ export class GroupCommits {
     if (committed.length > 0) this.#emit('committed', committed)
   }
 
+  /** Adds the range of records that is being processed during a search for a poison record, if there is one. */
   #withInterruption(commit: PartitionCommit): PartitionCommit {
     const interruption = this.#partitions.get(partitionKey(commit.topicPartition))?.interruption ?? null
     return interruption === null ? commit : { ...commit, interruption }
@@ -199,28 +200,28 @@ export class GroupCommits {
     const member = this.#member
     const commits = given.map((commit) => this.#withInterruption(commit))
     const outcomes = new Map<PartitionCommit, CommitOutcome>()
-    let due: readonly PartitionCommit[] = commits
+    let pending: readonly PartitionCommit[] = commits
     let unknownTopicCount = 0
-    for (let failureCount = 1; due.length > 0; failureCount++) {
+    for (let failureCount = 1; pending.length > 0; failureCount++) {
       const sentEpoch = member.memberEpoch
-      const results = await this.#sendOnce(due, sentEpoch, deadlineMs, transaction)
+      const results = await this.#sendOnce(pending, sentEpoch, deadlineMs, transaction)
       if (results.some(({ error }) => isUnknownTopic(error))) unknownTopicCount++
       let needsHeartbeat = false
-      due = due.filter((commit, index) => {
+      pending = pending.filter((commit, index) => {
         const { offset, error } = results[index]!
         outcomes.set(commit, { commit, offset: offset ?? commit.offset, error })
         const isDeleted = isUnknownTopic(error) && unknownTopicCount >= UNKNOWN_TOPIC_ATTEMPTS_MAX
         const kind = error === null || isDeleted ? 'final' : retryKind(error)
-        const isDue = kind !== 'final' && member.isOwned(commit.topicPartition)
-        needsHeartbeat ||= isDue && kind === 'heartbeat'
-        return isDue
+        const shouldRetry = kind !== 'final' && member.isOwned(commit.topicPartition)
+        needsHeartbeat ||= shouldRetry && kind === 'heartbeat'
+        return shouldRetry
       })
       const waitMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
-      if (due.length === 0 || performance.now() + waitMs >= deadlineMs) break
+      if (pending.length === 0 || performance.now() + waitMs >= deadlineMs) break
       if (needsHeartbeat && member.memberEpoch === sentEpoch) member.heartbeatNow()
       await delay(waitMs)
       // A partition that was lost meanwhile keeps its error.
-      due = due.filter(({ topicPartition }) => member.isOwned(topicPartition))
+      pending = pending.filter(({ topicPartition }) => member.isOwned(topicPartition))
     }
     return commits.map((commit) => outcomes.get(commit)!)
   }
@@ -258,7 +259,7 @@ export function commitOf({ topicPartition }: GroupPartition, position: CommitPos
 export function toCommit<K, V>(partition: GroupPartition, item: Committable<K, V>): PartitionCommit | null {
   const { tracker, state, committed } = partition
   if (!(item instanceof ConsumerRecord) && !(item instanceof ConsumerBatch)) {
-    const commit = givenOffset(partition, item)
+    const commit = explicitCommitOf(partition, item)
     tracker?.confirmBelow(item.offset)
     return commit
   }
@@ -271,7 +272,7 @@ export function toCommit<K, V>(partition: GroupPartition, item: Committable<K, V
 }
 
 /** Converts an explicit offset from the application. Errors: INVALID_REQUEST; INVALID_CONFIG for an unknown field. */
-export function givenOffset({ topicPartition }: GroupPartition, offset: OffsetToCommit): PartitionCommit {
+export function explicitCommitOf({ topicPartition }: GroupPartition, offset: OffsetToCommit): PartitionCommit {
   checkOptions('an offset to commit', offset, OFFSET_FIELDS)
   if (!Number.isSafeInteger(offset.offset) || offset.offset < 0) {
     const name = `${offset.topic}-${offset.partition}`
@@ -280,7 +281,7 @@ export function givenOffset({ topicPartition }: GroupPartition, offset: OffsetTo
   return { ...offset, topicId: topicPartition.topicId, topicPartition }
 }
 
-function processedOf(partition: GroupPartition): PartitionCommit[] {
+function commitsForProcessed(partition: GroupPartition): PartitionCommit[] {
   const position = partition.uncommitted()
   return position === null ? [] : [commitOf(partition, position)]
 }

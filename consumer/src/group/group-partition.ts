@@ -41,7 +41,7 @@ export class GroupPartition {
   readonly started: Latch = new Latch()
   readonly #leaving = new AbortController()
   readonly #lost = new AbortController()
-  readonly #settled = new ChangeSignal()
+  readonly #processingEnded = new ChangeSignal()
   readonly #onProcessingEnded: ((partition: GroupPartition) => void) | undefined
 
   /** @param onProcessingEnded called when a record is no longer being processed. */
@@ -70,14 +70,14 @@ export class GroupPartition {
   begin(core: SubscriptionState, state: PartitionState, start: CommitPosition): void {
     this.state = state
     this.tracker = createTracker(core, state, start, () => {
-      this.#settled.notify()
+      this.#processingEnded.notify()
       this.#onProcessingEnded?.(this)
     })
   }
 
   /** Resolves when none of its records is being processed. */
   async whenIdle(): Promise<void> {
-    while ((this.tracker?.processing.size ?? 0) > 0) await this.#settled.wait()
+    while ((this.tracker?.processing.size ?? 0) > 0) await this.#processingEnded.wait()
   }
 
   leave(): void {

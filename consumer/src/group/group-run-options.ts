@@ -1,4 +1,4 @@
-/** Options of `consumer.run`: those of `subscribe`, and those of the subscription's `run`. */
+/** The options of `consumer.run`, which combine the options of `subscribe` and of the subscription's `run`. */
 import { checkOptions } from '@stratalog/proto'
 import { RUN_OPTIONS, type RunOptions, resolveRunOptions, type TransactionalRunOptions } from './run/run-options.ts'
 import { SUBSCRIBE_OPTIONS, type SubscribeOptions } from './subscribe-options.ts'
@@ -7,17 +7,17 @@ export type GroupRunOptions<K, V> = SubscribeOptions &
   (RunOptions<K, V> | TransactionalRunOptions<K, V, unknown, unknown>)
 
 /**
- * Splits the options, and validates those of the run before the group is joined. Errors: INVALID_CONFIG naming the
- * option.
+ * Splits the options, and validates the `run` options before the group is joined.
+ * Errors: INVALID_CONFIG naming the option.
  */
 export function splitGroupRunOptions<K, V>(
   options: GroupRunOptions<K, V>,
 ): { readonly subscribe: SubscribeOptions; readonly run: RunOptions<K, V> } {
   checkOptions('consumer.run', options, { ...SUBSCRIBE_OPTIONS, ...RUN_OPTIONS })
-  const isOfRun = ([name]: readonly [string, unknown]): boolean => Object.hasOwn(RUN_OPTIONS, name)
+  const isRunOption = ([name]: readonly [string, unknown]): boolean => Object.hasOwn(RUN_OPTIONS, name)
   const given = Object.entries(options)
-  const subscribe = Object.fromEntries(given.filter((entry) => !isOfRun(entry))) as unknown as SubscribeOptions
-  const run = Object.fromEntries(given.filter(isOfRun)) as unknown as RunOptions<K, V>
+  const subscribe = Object.fromEntries(given.filter((entry) => !isRunOption(entry))) as unknown as SubscribeOptions
+  const run = Object.fromEntries(given.filter(isRunOption)) as unknown as RunOptions<K, V>
   resolveRunOptions(run)
   return { subscribe, run }
 }

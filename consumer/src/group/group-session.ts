@@ -83,7 +83,8 @@ export class GroupSession<K, V> {
   }
 
   /**
-   * @param sinceMs see {@link DeliveredEntry}.
+   * Marks an item as being processed.
+   * @param sinceMs when processing started; see {@link DeliveredEntry}.
    * @returns null if the member no longer owns the partition.
    */
   trackDelivery(state: PartitionState, item: Item<K, V>, sinceMs: number | null): DeliveredEntry | null {
@@ -157,6 +158,7 @@ export class GroupSession<K, V> {
     if (options.onStalled === 'leave') void this.#leaveWhileStalled(stalled)
   }
 
+  /** Detects partitions whose records the application does not read, and rejoins the group once it reads again. */
   #checkReading(): void {
     const { core, hasReadyRecords, hasReader } = this.#context
     if (this.#awaitsReader) {

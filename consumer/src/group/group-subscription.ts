@@ -73,7 +73,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       core: this.core,
       fetcher: this.fetcher,
       emit: (name, ...event) => {
-        if (name === 'assigned') this.#topicCheck.assigned()
+        if (name === 'assigned') this.#topicCheck.onAssigned()
         this.#emit(name, ...event)
       },
       control: this,
@@ -100,8 +100,8 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   }
 
   /**
-   * Internal, for `consumer.subscribe`: joins the group. Errors: those of the subscription; after `timeoutMs`, the last
-   * error.
+   * Internal, for `consumer.subscribe`: joins the group.
+   * Errors: any error that ends the subscription; after `timeoutMs`, the last heartbeat error.
    */
   async join(timeoutMs: number): Promise<void> {
     const { signal } = this.#setup
@@ -175,7 +175,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * as processed when its handler has returned. See RunOptions for ordering and error handling.
    *
    * Resolves when the subscription is closed and all handlers have returned. Errors: HANDLER_FAILED with the handler's
-   * error as cause (the next `run` gets the unprocessed records again); those of `records`; CANCELLED by the signal.
+   * error as cause (the next `run` gets the unprocessed records again); as for `records`; CANCELLED by the signal.
    *
    * If `transactions` is set to a producer, the handler receives `tx`. Records sent with it are committed atomically
    * with the input record's offset.
@@ -214,14 +214,14 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       throwFirst(await commits.commitProcessed([...handover.partitions], requestTimeoutMs))
       return
     }
-    const wanted = listOf(items).flatMap((item) => {
+    const requested = listOf(items).flatMap((item) => {
       const partition = handover.find(item)
       if (partition !== null) return toCommit(partition, item) ?? []
       const { topic, partition: number } = item
       throw new StratalogError('PARTITION_NOT_OWNED', undefined, { topic, partition: number })
     })
     // If a partition has several offsets, the last one wins.
-    const latest = new Map(wanted.map((commit) => [commit.topicPartition, commit]))
+    const latest = new Map(requested.map((commit) => [commit.topicPartition, commit]))
     throwFirst(await commits.commit(() => [...latest.values()], requestTimeoutMs))
   }
 
@@ -229,7 +229,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * Used by `commitOffsets` of a producer's transaction. Returns the offsets that `commit` would commit now, to be
    * committed in that transaction.
    *
-   * Errors: those of `commit`; INVALID_CONFIG unless `autoCommit` is false. With `autoCommit`, offsets could be
+   * Errors: as for `commit`; INVALID_CONFIG unless `autoCommit` is false. With `autoCommit`, offsets could be
    * committed before the outputs of their records.
    */
   transactionOffsets(items?: Committable<K, V> | readonly Committable<K, V>[]): TransactionOffsets | null {
@@ -264,9 +264,9 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * does not. Records still unprocessed by then are redelivered, and `run` stops waiting for their handlers.
    */
   close(options: CloseOptions = {}): Promise<void> {
-    const isWithin = this.isCalledWithin(this.close)
+    const isCalledFromHandler = this.isCalledWithin(this.close)
     const closing = this.#closeWithOptions(options)
-    return isWithin ? Promise.race([closing, Promise.resolve()]) : closing
+    return isCalledFromHandler ? Promise.race([closing, Promise.resolve()]) : closing
   }
 
   async #closeWithOptions(options: CloseOptions): Promise<void> {

@@ -91,7 +91,7 @@ export class MemberDriver {
     } finally {
       this.#isDraining = false
     }
-    if (!this.#isStopped) this.#schedule()
+    if (!this.#isStopped) this.#scheduleTick()
   }
 
   /**
@@ -131,8 +131,8 @@ export class MemberDriver {
   #onCloseTimeout(): void {
     const { client, memberId, group, lastError } = this
     const partitions = this.#membership.owned.map(({ topic, partition }) => `${topic}-${partition}`)
-    const why = lastError === null ? 'processing a record, a commit or a hook took too long' : lastError.message
-    const text = `group ${group} was left before its partitions were released gracefully: ${why}`
+    const explanation = lastError === null ? 'processing a record, a commit or a hook took too long' : lastError.message
+    const text = `group ${group} was left before its partitions were released gracefully: ${explanation}`
     const hint =
       'Records that were processed but not committed will be redelivered. Close with a longer timeoutMs to wait for the commit.'
     if (partitions.length > 0) {
@@ -143,7 +143,7 @@ export class MemberDriver {
     this.dispatch((membership, nowMs) => membership.abandonRemaining(reason, nowMs))
   }
 
-  #schedule(): void {
+  #scheduleTick(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
     const deadlineMs = this.#membership.nextDeadlineMs
@@ -169,7 +169,7 @@ export class MemberDriver {
       (error: unknown) => {
         if (!isStratalogError(error)) throw error
         if (!inFlight.signal.aborted) this.#recordFailure(heartbeat, error)
-        this.dispatch((membership, nowMs) => membership.failed(heartbeat.id, error, nowMs))
+        this.dispatch((membership, nowMs) => membership.onHeartbeatFailed(heartbeat.id, error, nowMs))
       },
     )
   }

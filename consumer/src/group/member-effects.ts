@@ -34,11 +34,11 @@ export type MemberEffect =
   | { readonly kind: 'send'; readonly heartbeat: Heartbeat }
   | { readonly kind: 'joined' }
   | { readonly kind: 'assign'; readonly partitions: readonly MemberPartition[] }
-  /** Stop delivering these partitions; call `finished` when the delivered records are processed. */
+  /** Stop delivering these partitions; call `onProcessed` when the delivered records are processed. */
   | { readonly kind: 'revoke'; readonly partitions: readonly MemberPartition[] }
-  /** Commit their processed offsets; call `committed` when that has succeeded or failed permanently. */
+  /** Commit their processed offsets; call `onCommitted` when that has succeeded or failed permanently. */
   | { readonly kind: 'commit'; readonly partitions: readonly MemberPartition[] }
-  /** Call `onRevoked` for these, then `released`. */
+  /** Call the application's `onRevoked` hook for these partitions, then `onReleased`. */
   | { readonly kind: 'release'; readonly partitions: readonly MemberPartition[] }
   /** Other members may already own these: stop immediately and commit nothing. */
   | { readonly kind: 'lose'; readonly partitions: readonly MemberPartition[]; readonly reason: StratalogError }

@@ -136,11 +136,11 @@ class SimMember {
     if (chosen === undefined) return
     const [partition, step] = chosen
     this.#progress.delete(partition)
-    if (step === 'revoke') this.apply(this.core.finished([place(partition)], nowMs))
-    else if (step === 'commit') this.apply(this.core.committed([place(partition)], nowMs))
+    if (step === 'revoke') this.apply(this.core.onProcessed([place(partition)], nowMs))
+    else if (step === 'commit') this.apply(this.core.onCommitted([place(partition)], nowMs))
     else {
       this.reading.delete(partition)
-      this.apply(this.core.released([place(partition)], nowMs))
+      this.apply(this.core.onReleased([place(partition)], nowMs))
     }
   }
 
@@ -255,7 +255,7 @@ class Simulation {
     const isLost = (): boolean => this.#isFaulty && this.#random() < 0.1
     const fail = (): void => {
       const error = new StratalogError('NETWORK_EXCEPTION')
-      member.apply(member.core.failed(heartbeat.id, error, this.#nowMs))
+      member.apply(member.core.onHeartbeatFailed(heartbeat.id, error, this.#nowMs))
     }
     if (isLost()) {
       this.#later(fail)
@@ -265,7 +265,7 @@ class Simulation {
       const answer = this.#coordinator.beat(member.id, heartbeat, this.#nowMs)
       if (isLost()) this.#later(fail)
       else if (answer instanceof StratalogError) {
-        this.#later(() => member.apply(member.core.failed(heartbeat.id, answer, this.#nowMs)))
+        this.#later(() => member.apply(member.core.onHeartbeatFailed(heartbeat.id, answer, this.#nowMs)))
       } else this.#later(() => member.apply(member.core.onHeartbeatResponse(heartbeat.id, answer, this.#nowMs)))
     })
   }

@@ -42,7 +42,7 @@ class Driven {
   }
 
   fail(code: ConstructorParameters<typeof StratalogError>[0]): string[] {
-    return this.see(this.member.failed(this.heartbeat!.id, new StratalogError(code), this.nowMs))
+    return this.see(this.member.onHeartbeatFailed(this.heartbeat!.id, new StratalogError(code), this.nowMs))
   }
 
   /** Advances to the next deadline. */
@@ -51,7 +51,7 @@ class Driven {
     return this.see(this.member.tick(this.nowMs))
   }
 
-  on(event: 'finished' | 'committed' | 'released', ...partitions: number[]): string[] {
+  notify(event: 'onProcessed' | 'onCommitted' | 'onReleased', ...partitions: number[]): string[] {
     return this.see(this.member[event](partitions.map(place), this.nowMs))
   }
 
@@ -103,14 +103,14 @@ describe('a member of a group', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.answer(4, [1]), ['revoke 0', 'send 4 owned 0,1'])
     assert.equal(driven.member.isOwned(place(0)), true)
-    assert.deepEqual(driven.on('committed', 0), [], 'out of turn')
-    assert.deepEqual(driven.on('released', 0), [], 'out of turn')
-    assert.deepEqual(driven.on('finished', 0, 1), ['commit 0'], 'and nothing of a partition that stays')
+    assert.deepEqual(driven.notify('onCommitted', 0), [], 'out of turn')
+    assert.deepEqual(driven.notify('onReleased', 0), [], 'out of turn')
+    assert.deepEqual(driven.notify('onProcessed', 0, 1), ['commit 0'], 'and nothing of a partition that stays')
     driven.answer(4, null)
     assert.deepEqual(driven.next(), ['send 4'], 'the session continues meanwhile')
-    assert.deepEqual(driven.on('committed', 0), ['release 0'])
+    assert.deepEqual(driven.notify('onCommitted', 0), ['release 0'])
     // Supersedes the heartbeat in flight, which a coordinator may hold for a while.
-    assert.deepEqual(driven.on('released', 0), ['send 4 owned 1'])
+    assert.deepEqual(driven.notify('onReleased', 0), ['send 4 owned 1'])
     assert.deepEqual(driven.answer(5, [1, 2]), ['assign 2', 'send 5 owned 1,2'])
   })
 
@@ -120,7 +120,7 @@ describe('a member of a group', () => {
     driven.answer(4, null, 60_000)
     assert.deepEqual(driven.next(), ['lose 0 REQUEST_TIMED_OUT', 'send 4 owned 1'])
     assert.equal(driven.nowMs, 8_000)
-    assert.deepEqual(driven.on('finished', 0), [])
+    assert.deepEqual(driven.notify('onProcessed', 0), [])
   })
 
   it('keeps a partition that is reassigned while it is being revoked', () => {
@@ -128,9 +128,9 @@ describe('a member of a group', () => {
     driven.answer(4, [1])
     assert.deepEqual(driven.answer(5, [0, 1]), ['send 5 owned 0,1'])
     driven.answer(5, null)
-    driven.on('finished', 0)
-    driven.on('committed', 0)
-    assert.deepEqual(driven.on('released', 0), ['assign 0'])
+    driven.notify('onProcessed', 0)
+    driven.notify('onCommitted', 0)
+    assert.deepEqual(driven.notify('onReleased', 0), ['assign 0'])
     assert.deepEqual(driven.next(), ['send 5'], 'what it owns is what it was assigned')
   })
 
@@ -163,12 +163,12 @@ describe('a member of a group', () => {
   it('releases all partitions gracefully before it leaves', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.see(driven.member.close(0, 1_000)), ['revoke 0,1'])
-    driven.on('finished', 1)
-    driven.on('committed', 1)
-    assert.deepEqual(driven.on('released', 1), ['send 3 owned 0'])
-    driven.on('finished', 0)
-    driven.on('committed', 0)
-    assert.deepEqual(driven.on('released', 0), ['send -1'])
+    driven.notify('onProcessed', 1)
+    driven.notify('onCommitted', 1)
+    assert.deepEqual(driven.notify('onReleased', 1), ['send 3 owned 0'])
+    driven.notify('onProcessed', 0)
+    driven.notify('onCommitted', 0)
+    assert.deepEqual(driven.notify('onReleased', 0), ['send -1'])
     assert.deepEqual(driven.answer(-1, null), ['left'])
     assert.equal(driven.member.nextDeadlineMs, Number.POSITIVE_INFINITY)
   })
@@ -196,9 +196,9 @@ describe('a member of a group', () => {
     const stuck = Driven.joined(true)
     const reason = new StratalogError('STALLED')
     assert.deepEqual(stuck.see(stuck.member.leaveWhileStalled([place(0)], reason, 0)), ['lose 0 STALLED', 'revoke 1'])
-    stuck.on('finished', 1)
-    stuck.on('committed', 1)
-    assert.deepEqual(stuck.on('released', 1), ['send -1'])
+    stuck.notify('onProcessed', 1)
+    stuck.notify('onCommitted', 1)
+    assert.deepEqual(stuck.notify('onReleased', 1), ['send -1'])
     assert.deepEqual(stuck.answer(-1, null), [])
     assert.equal(stuck.member.nextDeadlineMs, Number.POSITIVE_INFINITY)
     assert.deepEqual(stuck.see(stuck.member.rejoin(0)), ['send 0 full owned none'])

@@ -7,8 +7,8 @@
  *                       ^--------(fenced)----'
  *
  *   each partition:
- *   owned --(revoke)--> finishing --(finished)--> committing --(committed)--> releasing --(released)--> gone
- *      '--------------------'--------(lose)--------'--------------------------'
+ *   owned --(revoke)--> finishing --(processed)--> committing --(committed)--> releasing --(released)--> gone
+ *      '--------------------'--------(lose)---------'--------------------------'
  * ```
  * Invariant: a partition is assigned again only after it was released or lost.
  * Invariant: a partition is reported as released only after its records are processed, their offsets are committed and
@@ -60,9 +60,9 @@ export class Membership {
   /** The state to reach: in the group (`member`), out of it until `rejoin` (`stalled`), or closed (`end`). */
   #goal: 'member' | 'stalled' | 'end' = 'member'
   #memberEpoch = 0
-  #nextId = 1
+  #nextHeartbeatId = 1
   #inFlightId: number | null = null
-  #isFullDue = true
+  #needsFullHeartbeat = true
   /** Whether a response has confirmed that the coordinator knows the currently owned partitions. */
   #isOwnedReported = true
   /** The id of the heartbeat that reports the currently owned partitions. */
@@ -76,6 +76,7 @@ export class Membership {
   #fenceCount = 0
   /** While set, no record is delivered. Cleared when the coordinator responds. */
   #isSuspended = false
+  /** Until when a static member keeps waiting for the coordinator to release its instance id. */
   #releaseDeadlineMs: number | null = null
   /** Whether the coordinator may know the member. */
   #mayBeRegistered = false
@@ -108,7 +109,8 @@ export class Membership {
 
   /** When `tick` must be called; Infinity = after the next event. */
   get nextDeadlineMs(): number {
-    let deadlineMs = this.#inFlightId === null && this.#isSending ? this.#heartbeatDueMs : Number.POSITIVE_INFINITY
+    let deadlineMs =
+      this.#inFlightId === null && this.#sendsHeartbeats ? this.#heartbeatDueMs : Number.POSITIVE_INFINITY
     for (const owned of this.#owned.values()) deadlineMs = Math.min(deadlineMs, owned.deadlineMs)
     return deadlineMs
   }
@@ -152,7 +154,7 @@ export class Membership {
     if (this.#stage === 'leaving') return this.#afterLeaving(nowMs)
     this.#failureCount = 0
     this.#releaseDeadlineMs = null
-    this.#isFullDue = false
+    this.#needsFullHeartbeat = false
     if (id === this.#ownedReportId) this.#isOwnedReported = true
     // The coordinator acknowledges owned partitions only for the epoch in which they were reported.
     if (response.memberEpoch !== this.#memberEpoch) this.#ownedChanged()
@@ -177,11 +179,11 @@ export class Membership {
     return this.#flushEffects(nowMs)
   }
 
-  failed(id: number, error: StratalogError, nowMs: number): MemberEffect[] {
+  onHeartbeatFailed(id: number, error: StratalogError, nowMs: number): MemberEffect[] {
     if (id !== this.#inFlightId) return []
     this.#inFlightId = null
     if (this.#stage === 'leaving') return this.#afterLeaving(nowMs)
-    this.#isFullDue = true
+    this.#needsFullHeartbeat = true
     const { code } = error
     if (this.#stage === 'in' && (FENCED_ERRORS.has(code) || code === 'UNRELEASED_INSTANCE_ID')) {
       this.#fence(error, nowMs)
@@ -197,17 +199,17 @@ export class Membership {
     return this.#flushEffects(nowMs)
   }
 
-  finished(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
+  onProcessed(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
     this.#advance(partitions, 'finishing', 'committing')
     return this.#flushEffects(nowMs)
   }
 
-  committed(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
+  onCommitted(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
     this.#advance(partitions, 'committing', 'releasing')
     return this.#flushEffects(nowMs)
   }
 
-  released(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
+  onReleased(partitions: readonly MemberPartition[], nowMs: number): MemberEffect[] {
     const reassigned: MemberPartition[] = []
     for (const partition of partitions) {
       const key = partitionKey(partition)
@@ -215,7 +217,7 @@ export class Membership {
       this.#owned.delete(key)
       if (this.#goal === 'member' && this.#target.has(key)) {
         // It was reassigned to this member before the release was reported to the coordinator.
-        this.#own(partition)
+        this.#addOwned(partition)
         reassigned.push(partition)
       } else {
         this.#ownedChanged()
@@ -252,7 +254,7 @@ export class Membership {
 
   /**
    * Releases all partitions and leaves permanently.
-   * @param withinMs after this time the remaining ones count as lost.
+   * @param withinMs partitions that are not released within this time count as lost.
    */
   close(nowMs: number, withinMs: number): MemberEffect[] {
     if (this.#goal === 'end') return []
@@ -268,7 +270,7 @@ export class Membership {
     return this.#flushEffects(nowMs)
   }
 
-  get #isSending(): boolean {
+  get #sendsHeartbeats(): boolean {
     return this.#stage === 'joining' || this.#stage === 'in'
   }
 
@@ -278,7 +280,7 @@ export class Membership {
     this.#stage = 'joining'
     this.#memberEpoch = 0
     this.#target = new Map()
-    this.#isFullDue = true
+    this.#needsFullHeartbeat = true
     this.#heartbeatDueMs = nowMs
   }
 
@@ -292,7 +294,7 @@ export class Membership {
     this.#revoke(unwanted, nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_FRACTION)
     const wanted = [...this.#target].filter(([key]) => !this.#owned.has(key)).map(([, partition]) => partition)
     if (wanted.length === 0) return
-    for (const partition of wanted) this.#own(partition)
+    for (const partition of wanted) this.#addOwned(partition)
     this.#ownedChanged()
     this.#effects.push({ kind: 'assign', partitions: wanted })
   }
@@ -302,7 +304,7 @@ export class Membership {
     this.#ownedReportId = null
   }
 
-  #own(partition: MemberPartition): void {
+  #addOwned(partition: MemberPartition): void {
     const key = partitionKey(partition)
     invariant(!this.#owned.has(key), () => `${partition.topic}-${partition.partition} is assigned twice`)
     this.#owned.set(key, { partition, phase: 'owned', deadlineMs: Number.POSITIVE_INFINITY })
@@ -375,13 +377,14 @@ export class Membership {
    * @returns all pending effects.
    */
   #flushEffects(nowMs: number): MemberEffect[] {
-    if (this.#goal !== 'member' && this.#owned.size === 0 && this.#isSending) this.#leave()
+    if (this.#goal !== 'member' && this.#owned.size === 0 && this.#sendsHeartbeats) this.#leave()
     if (this.#goal === 'end' && this.#stage === 'out') {
       this.#stage = 'done'
       this.#effects.push({ kind: 'left' })
     }
     const isUrgent = this.#isUrgent && this.#stage === 'in'
-    if (isUrgent || (this.#isSending && this.#inFlightId === null && nowMs >= this.#heartbeatDueMs)) this.#send(nowMs)
+    if (isUrgent || (this.#sendsHeartbeats && this.#inFlightId === null && nowMs >= this.#heartbeatDueMs))
+      this.#send(nowMs)
     const effects = this.#effects
     this.#effects = []
     return effects
@@ -400,16 +403,16 @@ export class Membership {
     }
     this.#stage = 'leaving'
     const memberEpoch = this.#goal === 'end' && this.#settings.isStatic ? -2 : -1
-    this.#inFlightId = this.#nextId++
+    this.#inFlightId = this.#nextHeartbeatId++
     const heartbeat = { id: this.#inFlightId, memberEpoch, isFull: false, owned: null }
     this.#effects.push({ kind: 'send', heartbeat })
   }
 
   #send(nowMs: number): void {
-    const isFull = this.#isFullDue || this.#stage === 'joining'
+    const isFull = this.#needsFullHeartbeat || this.#stage === 'joining'
     const owned = isFull || !this.#isOwnedReported ? this.owned : null
     const memberEpoch = this.#stage === 'joining' ? 0 : this.#memberEpoch
-    this.#inFlightId = this.#nextId++
+    this.#inFlightId = this.#nextHeartbeatId++
     this.#sentMs = nowMs
     this.#isUrgent = false
     if (owned !== null) this.#ownedReportId = this.#inFlightId

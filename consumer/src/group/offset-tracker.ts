@@ -54,6 +54,7 @@ export class DeliveredEntry {
   isStallReported = false
   /** The record or batch; null once it is finished. */
   item: unknown = null
+  /** The partition state's generation at the delivery. A seek changes the generation. */
   generation = 0
   /** Whether the records before `offset` are processed and later ones are not. */
   isPartlyFinished = false
@@ -76,7 +77,7 @@ export class DeliveredEntry {
     const wasAbandoned = this.state === 'abandoned'
     this.state = 'finished'
     this.item = null
-    this.#tracker.settled(this, wasAbandoned)
+    this.#tracker.onEntryEnded(this, wasAbandoned)
   }
 
   finishBelow(offset: number): void {
@@ -89,7 +90,7 @@ export class DeliveredEntry {
   abandon(): void {
     if (this.state !== 'processing') return
     this.state = 'abandoned'
-    this.#tracker.settled(this, false)
+    this.#tracker.onEntryEnded(this, false)
   }
 }
 
@@ -131,7 +132,7 @@ export class OffsetTracker {
 
   /**
    * Returns the commit position that would result if these ranges were processed too.
-   * @param ranges offset ranges in ascending order. A record includes all earlier ones of its batch.
+   * @param ranges offset ranges in ascending order. A range also covers all earlier records of its batch.
    */
   positionWith(ranges: readonly OffsetRange[]): CommitPosition {
     let position = this.#commitPosition
@@ -142,8 +143,8 @@ export class OffsetTracker {
       for (; rangeIndex < ranges.length && ranges[rangeIndex]!.offset < nextOffset; rangeIndex++) {
         coveredEnd = Math.max(coveredEnd, ranges[rangeIndex]!.nextOffset)
       }
-      const isWhole = state === 'finished' || coveredEnd > entry.lastOffset
-      if (!isWhole) return coveredEnd > offset ? { offset: coveredEnd, leaderEpoch } : position
+      const isFullyProcessed = state === 'finished' || coveredEnd > entry.lastOffset
+      if (!isFullyProcessed) return coveredEnd > offset ? { offset: coveredEnd, leaderEpoch } : position
       position = { offset: nextOffset, leaderEpoch }
     }
     return position
@@ -226,7 +227,8 @@ export class OffsetTracker {
     this.#listener.onProcessingEnded?.()
   }
 
-  settled(entry: DeliveredEntry, wasAbandoned: boolean): void {
+  /** Called by an entry that has been finished or abandoned. */
+  onEntryEnded(entry: DeliveredEntry, wasAbandoned: boolean): void {
     const wasProcessing = this.#processing.delete(entry)
     if (wasAbandoned && this.#isTracked(entry)) this.#listener.onLateFinish?.(entry)
     if (wasProcessing && entry.state === 'abandoned') {
@@ -237,6 +239,7 @@ export class OffsetTracker {
     if (wasProcessing) this.#listener.onProcessingEnded?.()
   }
 
+  /** Marks the records of a batch entry below `offset` as processed. */
   finishPart(entry: DeliveredEntry, offset: number): void {
     if (!this.#isTracked(entry)) return
     const isAbandoned = entry.state === 'abandoned'

@@ -53,6 +53,7 @@ export class PartitionHandover {
   readonly #partitions = new Map<string, GroupPartition>()
   readonly #byState = new Map<PartitionState, GroupPartition>()
   readonly #leavingListeners = new Set<(partition: GroupPartition) => void>()
+  /** Revoked partitions whose records are all processed, and which have not been reported to Membership yet. */
   #finished: MemberPartition[] = []
   #suspension: Latch | null = null
   /** The last hook in the chain. Hooks run sequentially and have no timeout. */
@@ -82,7 +83,7 @@ export class PartitionHandover {
 
   /** Returns null if the member does not own the partition. */
   find({ topic, partition }: TopicPartition): GroupPartition | null {
-    // Take the last match, because the old partition of a re-created topic may still be leaving.
+    // Use the last match, because the old partition of a re-created topic may still be leaving.
     const isNamed = ({ topicPartition }: GroupPartition): boolean =>
       topicPartition.topic === topic && topicPartition.partition === partition
     return [...this.#partitions.values()].findLast(isNamed) ?? null
@@ -132,27 +133,27 @@ export class PartitionHandover {
   }
 
   revoke(topicPartitions: readonly MemberPartition[]): void {
-    for (const partition of this.#owned(topicPartitions)) void this.#finish(partition)
+    for (const partition of this.#ownedAmong(topicPartitions)) void this.#drainRevoked(partition)
   }
 
   async commit(topicPartitions: readonly MemberPartition[]): Promise<void> {
     if (this.#context.options.autoCommit) {
-      await this.commits.commitProcessed(this.#owned(topicPartitions), LAST_COMMIT_TIMEOUT_MS)
+      await this.commits.commitProcessed(this.#ownedAmong(topicPartitions), LAST_COMMIT_TIMEOUT_MS)
     }
-    this.#member.dispatch((membership, nowMs) => membership.committed(topicPartitions, nowMs))
+    this.#member.dispatch((membership, nowMs) => membership.onCommitted(topicPartitions, nowMs))
   }
 
   async release(topicPartitions: readonly MemberPartition[]): Promise<void> {
     const { options, emit } = this.#context
-    const partitions = this.#owned(topicPartitions)
+    const partitions = this.#ownedAmong(topicPartitions)
     const names = partitions.filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled).map(({ name }) => name)
-    if (names.length > 0) await this.#tryHook('onRevoked', async () => options.hooks.onRevoked?.(names))
+    if (names.length > 0) await this.#runHookReportingErrors('onRevoked', async () => options.hooks.onRevoked?.(names))
     // Exclude partitions that were lost while the hook ran.
     const released = partitions.filter((partition) => this.#partitions.get(partition.key) === partition)
     for (const partition of released) this.#remove(partition)
     if (names.length > 0) emit('revoked', names)
     this.#member.dispatch((membership, nowMs) =>
-      membership.released(
+      membership.onReleased(
         released.map(({ topicPartition }) => topicPartition),
         nowMs,
       ),
@@ -161,7 +162,7 @@ export class PartitionHandover {
 
   lose(topicPartitions: readonly MemberPartition[], reason: StratalogError): void {
     const { client, options, emit } = this.#context
-    const partitions = this.#owned(topicPartitions)
+    const partitions = this.#ownedAmong(topicPartitions)
     for (const partition of partitions) {
       partition.lose()
       this.#leave(partition)
@@ -171,11 +172,11 @@ export class PartitionHandover {
     client.options.logger.warn({ group, memberId, partitions: partitions.map(({ name }) => name) }, reason.message)
     const names = partitions.filter(({ wasOnAssignedCalled }) => wasOnAssignedCalled).map(({ name }) => name)
     if (names.length === 0) return
-    const onLostCall = this.#tryHook('onLost', async () => options.hooks.onLost?.(names, reason))
+    const onLostCall = this.#runHookReportingErrors('onLost', async () => options.hooks.onLost?.(names, reason))
     void onLostCall.then(() => emit('lost', { partitions: names, reason }))
   }
 
-  #owned(topicPartitions: readonly MemberPartition[]): GroupPartition[] {
+  #ownedAmong(topicPartitions: readonly MemberPartition[]): GroupPartition[] {
     return topicPartitions.flatMap((topicPartition) => this.#partitions.get(partitionKey(topicPartition)) ?? [])
   }
 
@@ -253,7 +254,7 @@ export class PartitionHandover {
     }
   }
 
-  async #finish(partition: GroupPartition): Promise<void> {
+  async #drainRevoked(partition: GroupPartition): Promise<void> {
     this.#leave(partition)
     if (partition.state !== null) {
       await partition.started.done
@@ -268,7 +269,7 @@ export class PartitionHandover {
     queueMicrotask(() => {
       const topicPartitions = this.#finished
       this.#finished = []
-      this.#member.dispatch((membership, nowMs) => membership.finished(topicPartitions, nowMs))
+      this.#member.dispatch((membership, nowMs) => membership.onProcessed(topicPartitions, nowMs))
     })
   }
 
@@ -295,7 +296,7 @@ export class PartitionHandover {
     return running
   }
 
-  async #tryHook(name: string, hook: () => Promise<void>): Promise<void> {
+  async #runHookReportingErrors(name: string, hook: () => Promise<void>): Promise<void> {
     try {
       await this.#runHook(hook)
     } catch (cause) {

@@ -11,8 +11,8 @@ import type { DeliveredEntry } from './offset-tracker.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
 /**
- * Records that have been processed for this long are reported to the coordinator, even if `maxProcessingTimeMs` is
- * higher.
+ * A record that is still being processed after this time is reported to the coordinator, even if `maxProcessingTimeMs`
+ * is higher.
  */
 const REPORT_AFTER_MS = 5_000
 /** After a pause of this fraction of the session timeout, the process must verify that it is still a member. */
@@ -64,6 +64,7 @@ export class StalledHandlerDetector {
     return entry.sinceMs === null ? 0 : this.nowMs - entry.sinceMs
   }
 
+  /** For heartbeats: the oldest record in progress of each partition, if it is old enough to be reported. */
   stalls(): stratalog.v1.MemberStall.$Properties[] {
     const reportAfterMs = Math.min(REPORT_AFTER_MS, this.#options.maxProcessingTimeMs)
     const stalls: stratalog.v1.MemberStall.$Properties[] = []

@@ -64,31 +64,36 @@ class LatestEnds {
   /** @param names empty = all topics. Errors: CANCELLED; network errors that last for `timeoutMs`. */
   async fetch(client: Client, names: readonly string[], timeoutMs: number, signal: AbortSignal): Promise<void> {
     const topics = await retrying(timeoutMs, signal, () => client.admin.listTopics({ signal, timeoutMs }))
-    const isNamed = new Set(names)
-    const wanted = names.length === 0 ? topics : topics.filter(({ name }) => isNamed.has(name))
+    const nameSet = new Set(names)
+    const wanted = names.length === 0 ? topics : topics.filter(({ name }) => nameSet.has(name))
     for (const { topicId, partitions } of wanted) {
       this.#topics.set(topicId.toString('hex'), { partitionCount: partitions.length, ends: new Map() })
     }
     const deadlineMs = performance.now() + Math.min(timeoutMs, LEADERS_TIMEOUT_MS)
-    let due = wanted.flatMap((topic) => topic.partitions.map(({ partition }) => ({ topic, partition })))
-    for (let failureCount = 1; due.length > 0; failureCount++) {
-      due = await this.#queryLeaders(client, due, Math.max(1, deadlineMs - performance.now()), signal)
+    let pending = wanted.flatMap((topic) => topic.partitions.map(({ partition }) => ({ topic, partition })))
+    for (let failureCount = 1; pending.length > 0; failureCount++) {
+      pending = await this.#queryLeaders(client, pending, Math.max(1, deadlineMs - performance.now()), signal)
       const waitMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
-      if (due.length === 0 || performance.now() + waitMs >= deadlineMs) return
+      if (pending.length === 0 || performance.now() + waitMs >= deadlineMs) return
       await delay(waitMs, signal)
     }
   }
 
+  /** Records the ends that the leaders report, and returns the queries that must be retried. */
   async #queryLeaders(
     client: Client,
-    due: readonly LeaderQuery[],
+    pending: readonly LeaderQuery[],
     timeoutMs: number,
     signal: AbortSignal,
   ): Promise<LeaderQuery[]> {
-    const queries = due.map(({ topic, partition }) => ({ topic: topic.name, partition, position: 'latest' as const }))
+    const queries = pending.map(({ topic, partition }) => ({
+      topic: topic.name,
+      partition,
+      position: 'latest' as const,
+    }))
     try {
       const results = await client.admin.listOffsets(queries, { signal, timeoutMs: Math.ceil(timeoutMs) })
-      return due.filter(({ topic, partition }, index) => {
+      return pending.filter(({ topic, partition }, index) => {
         const result = results[index]
         if (result === undefined || result.error !== null) return result?.error?.retriable === true
         this.#topics.get(topic.topicId.toString('hex'))?.ends.set(partition, result.visibleEnd)
@@ -96,7 +101,7 @@ class LatestEnds {
       })
     } catch (error) {
       if (!isStratalogError(error) || !error.retriable) throw error
-      return [...due]
+      return [...pending]
     }
   }
 }
@@ -134,21 +139,21 @@ export class StartOffsets {
     onStart: (located: readonly LocatedPartition[]) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    let due = partitions
+    let pending = partitions
     for (let failureCount = 1; ; failureCount++) {
-      due = due.filter(({ leaving }) => !leaving.aborted)
-      if (due.length === 0 || signal.aborted) return
+      pending = pending.filter(({ leaving }) => !leaving.aborted)
+      if (pending.length === 0 || signal.aborted) return
       const retries: GroupPartition[] = []
       let located: LocatedPartition[] = []
       let needsHeartbeat = false
       const onError = (partition: GroupPartition, error: StratalogError, isRetriable: boolean): void => {
         needsHeartbeat ||= isUnknownTopic(error) || retryKind(error) === 'heartbeat'
         if (isRetriable || isUnknownTopic(error)) retries.push(partition)
-        else located.push(failed(partition, error))
+        else located.push(failedStart(partition, error))
       }
       const withoutOffset: GroupPartition[] = []
-      const results = await this.#fetchCommitted(due, signal)
-      for (const partition of due) {
+      const results = await this.#fetchCommitted(pending, signal)
+      for (const partition of pending) {
         const result = results instanceof StratalogError ? undefined : results.get(partition.key)
         const error = results instanceof StratalogError ? results : result?.error
         if (error) {
@@ -173,7 +178,7 @@ export class StartOffsets {
       }
       if (located.length > 0) onStart(located)
       if (retries.length === 0) return
-      due = retries
+      pending = retries
       if (needsHeartbeat) this.#member.heartbeatNow()
       await delay(backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random))
     }
@@ -231,7 +236,7 @@ export class StartOffsets {
   }
 }
 
-function failed(partition: GroupPartition, cause: StratalogError): LocatedPartition {
+function failedStart(partition: GroupPartition, cause: StratalogError): LocatedPartition {
   const { topic, partition: number } = partition.name
   const error =
     cause.topic !== null ? cause : new StratalogError(cause.code, cause.message, { cause, topic, partition: number })

@@ -17,12 +17,12 @@ import { type Instant, invalid, type Position, type ResolvedPosition, resolvePos
  */
 export type GroupStart = 'earliest' | 'latest' | 'committed' | { readonly timestamp: Instant }
 
-/** The subscription methods that `onAssigned` can call; see their documentation there. */
+/** The subscription methods that `onAssigned` can call; they are documented on the subscription. */
 export interface PositionControl {
-  seek(place: TopicPartition, position: Position): Promise<void>
-  position(place: TopicPartition): number
-  pause(place: TopicPartition): void
-  resume(place: TopicPartition): void
+  seek(topicPartition: TopicPartition, position: Position): Promise<void>
+  position(topicPartition: TopicPartition): number
+  pause(topicPartition: TopicPartition): void
+  resume(topicPartition: TopicPartition): void
 }
 
 export interface SubscribeOptions {

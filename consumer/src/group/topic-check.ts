@@ -14,7 +14,7 @@ const NAMES_MAX = 10
 interface Finding {
   readonly problem: string
   readonly hint: string
-  readonly solved: string
+  readonly resolvedMessage: string
   readonly details: Readonly<Record<string, unknown>>
 }
 
@@ -24,7 +24,7 @@ export class TopicCheck {
   readonly #abortController = new AbortController()
   #timer: NodeJS.Timeout | null = null
   #isRunning = false
-  #isComplete = true
+  #isResolved = true
 
   constructor(client: Client, options: ResolvedSubscribeOptions) {
     this.#client = client
@@ -43,8 +43,8 @@ export class TopicCheck {
     this.#timer = setTimeout(() => void this.#run(), waitMs).unref()
   }
 
-  assigned(): void {
-    if (!this.#isComplete) this.schedule()
+  onAssigned(): void {
+    if (!this.#isResolved) this.schedule()
   }
 
   #cancel(): void {
@@ -55,14 +55,14 @@ export class TopicCheck {
   async #run(): Promise<void> {
     this.#isRunning = true
     try {
-      this.#isComplete = await this.#check()
+      this.#isResolved = await this.#check()
     } catch (error) {
       // Unreachable brokers are reported elsewhere, and without permission to describe topics nothing can be checked.
       if (!isStratalogError(error)) throw error
-      this.#isComplete = !error.retriable
+      this.#isResolved = !error.retriable
     }
     this.#isRunning = false
-    if (!this.#isComplete) this.schedule(RECHECK_INTERVAL_MS)
+    if (!this.#isResolved) this.schedule(RECHECK_INTERVAL_MS)
   }
 
   /** @returns whether all topics exist and the pattern matches one. */
@@ -77,7 +77,7 @@ export class TopicCheck {
     this.#report(missing.length > 0, `topics ${group}`, {
       problem: missing.length === 1 ? `topic ${names}, which does not exist` : `topics that do not exist: ${names}`,
       hint: 'Check the spelling (`stratalog topic list`), or create the topic: the member reads it as soon as it exists.',
-      solved: 'all topics of the subscription exist now',
+      resolvedMessage: 'all topics of the subscription exist now',
       details: { group, topics: missing },
     })
     if (topicPattern === '') return missing.length === 0
@@ -86,16 +86,16 @@ export class TopicCheck {
     this.#report(!isMatched, `pattern ${group} ${topicPattern}`, {
       problem: `the pattern ${JSON.stringify(topicPattern)}, which matches no topic`,
       hint: 'The pattern must match the whole name. The member waits until such a topic is created.',
-      solved: 'the topic pattern matches a topic now',
+      resolvedMessage: 'the topic pattern matches a topic now',
       details: { group, topicPattern },
     })
     return isMatched && missing.length === 0
   }
 
-  #report(isMissing: boolean, subject: string, { problem, hint, solved, details }: Finding): void {
+  #report(isMissing: boolean, subject: string, { problem, hint, resolvedMessage, details }: Finding): void {
     const { notices } = this.#client
     const message = `group ${this.#options.group} subscribes to ${problem}`
     if (isMissing) notices.reportOnce(subject, { code: 'TOPIC_MISSING', message, hint, details })
-    else notices.settle(subject, solved, details)
+    else notices.settle(subject, resolvedMessage, details)
   }
 }

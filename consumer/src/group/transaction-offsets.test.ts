@@ -50,7 +50,7 @@ class Member {
             this.staged.push(commit.offset)
             return { commit, offset: commit.offset, error: this.error === null ? null : new StratalogError(this.error) }
           }),
-        acknowledged: (outcomes: readonly CommitOutcome[]) => {
+        recordOutcomes: (outcomes: readonly CommitOutcome[]) => {
           for (const { offset } of outcomes) this.acknowledged.push(offset)
         },
       },

@@ -8,7 +8,7 @@ import { StratalogError } from '@stratalog/proto'
 import { ConsumerBatch } from '../consumer-batch.ts'
 import { ConsumerRecord } from '../consumer-record.ts'
 import { type Item, markProcessed, offsetsOf } from '../delivery-tracking.ts'
-import { type Committable, commitOf, givenOffset, isUnknownTopic, type PartitionCommit } from './group-commits.ts'
+import { type Committable, commitOf, explicitCommitOf, isUnknownTopic, type PartitionCommit } from './group-commits.ts'
 import type { GroupPartition } from './group-partition.ts'
 import type { GroupSession } from './group-session.ts'
 import type { DeliveredEntry } from './offset-tracker.ts'
@@ -16,7 +16,7 @@ import type { DeliveredEntry } from './offset-tracker.ts'
 interface NamedItems<K, V> {
   readonly records: Item<K, V>[]
   /** The last explicit offset that the application passed. */
-  given: PartitionCommit | null
+  explicitCommit: PartitionCommit | null
 }
 
 /**
@@ -34,18 +34,18 @@ export function transactionOffsets<K, V>(
   const named = namedItems(session, items ?? [])
   const offsets = new Map<GroupPartition, PartitionCommit>()
   for (const partition of partitions) {
-    const { records = [], given = null } = named.get(partition) ?? {}
+    const { records = [], explicitCommit = null } = named.get(partition) ?? {}
     const ranges = records.map(offsetsOf).sort((a, b) => a.offset - b.offset)
-    const position = given === null ? partition.uncommitted(ranges) : null
-    const commit = position === null ? given : commitOf(partition, position)
+    const position = explicitCommit === null ? partition.uncommitted(ranges) : null
+    const commit = position === null ? explicitCommit : commitOf(partition, position)
     if (commit !== null) offsets.set(partition, commit)
   }
   if (offsets.size === 0) return null
   return stagedOffsets(session, offsets, () => {
-    for (const [{ tracker }, { records, given }] of named) {
+    for (const [{ tracker }, { records, explicitCommit }] of named) {
       if (tracker === null) continue
       for (const record of records) markProcessed(tracker, record)
-      if (given !== null) tracker.confirmBelow(given.offset)
+      if (explicitCommit !== null) tracker.confirmBelow(explicitCommit.offset)
     }
   })
 }
@@ -62,9 +62,9 @@ export interface HandledRecord {
  * @param handled at least one; in order within each partition.
  */
 export function offsetsAfter<K, V>(session: GroupSession<K, V>, handled: readonly HandledRecord[]): TransactionOffsets {
-  const last = new Map(handled.map(({ partition, entry }) => [partition, entry]))
+  const lastEntries = new Map(handled.map(({ partition, entry }) => [partition, entry]))
   const offsets = new Map<GroupPartition, PartitionCommit>()
-  for (const [partition, { nextOffset, leaderEpoch }] of last) {
+  for (const [partition, { nextOffset, leaderEpoch }] of lastEntries) {
     offsets.set(partition, commitOf(partition, { offset: nextOffset, leaderEpoch }))
   }
   return stagedOffsets(session, offsets, () => {
@@ -81,10 +81,10 @@ function namedItems<K, V>(
     const { topic, partition: number } = item
     const partition = handover.find(item)
     if (partition === null) throw new StratalogError('PARTITION_NOT_OWNED', undefined, { topic, partition: number })
-    const entry = named.get(partition) ?? { records: [], given: null }
+    const entry = named.get(partition) ?? { records: [], explicitCommit: null }
     named.set(partition, entry)
     if (item instanceof ConsumerRecord || item instanceof ConsumerBatch) entry.records.push(item)
-    else entry.given = givenOffset(partition, item)
+    else entry.explicitCommit = explicitCommitOf(partition, item)
   }
   return named
 }
@@ -101,7 +101,7 @@ function ambiguousCommitError(): StratalogError {
   })
 }
 
-/** @param onCommitted called once. */
+/** Wraps offsets so that a transaction can stage them. `onCommitted` is called once, when it has committed. */
 function stagedOffsets<K, V>(
   { commits, member }: GroupSession<K, V>,
   offsets: ReadonlyMap<GroupPartition, PartitionCommit>,
@@ -129,7 +129,7 @@ function stagedOffsets<K, V>(
       isCommitted = true
       onCommitted()
       const outcomes = Array.from(offsets.values(), (commit) => ({ commit, offset: commit.offset, error: null }))
-      commits.acknowledged(outcomes)
+      commits.recordOutcomes(outcomes)
     },
   }
 }

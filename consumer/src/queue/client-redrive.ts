@@ -33,16 +33,16 @@ const LOCK_MS = 30_000
 const TAKE_WAIT_MS = 2000
 /** A placeholder for all held dead letters. One entry is enough, because a renewal covers all locks of a stream. */
 const ALL_LETTERS: HeldJob = { delivery: {}, lose: () => undefined }
-const NO_LAYOUT = { partitionCount: undefined, order: undefined, priorities: undefined }
+const DEFAULT_QUEUE_LAYOUT = { partitionCount: undefined, order: undefined, priorities: undefined }
 const REPLACED_HEADERS: ReadonlySet<string> = new Set([JOB_HEADERS.ttlMs, JOB_HEADERS.onlyGroup, JOB_HEADERS.redriven])
 
 /** @returns how many letters were redriven. */
 export async function redriveInClient(calls: QueueCalls, request: ClientRedrive, signal: AbortSignal): Promise<number> {
   const { client } = calls
   const name = request.queue + DEAD_SUFFIX
-  const target = new QueueSetup(calls, request.queue, NO_LAYOUT)
+  const target = new QueueSetup(calls, request.queue, DEFAULT_QUEUE_LAYOUT)
   await target.ensure({ signal })
-  const letters = new QueueSetup(calls, name, NO_LAYOUT)
+  const letters = new QueueSetup(calls, name, DEFAULT_QUEUE_LAYOUT)
   const stream = new WorkStream({
     client,
     queue: name,
@@ -55,14 +55,14 @@ export async function redriveInClient(calls: QueueCalls, request: ClientRedrive,
   })
   const producer = createProducer(client)
   try {
-    return await withAbort(move(stream, producer, request, target.hasPriorities), signal)
+    return await withAbort(moveLetters(stream, producer, request, target.hasPriorities), signal)
   } finally {
     stream.close()
     await producer.close({ timeoutMs: 0 })
   }
 }
 
-async function move(
+async function moveLetters(
   stream: WorkStream,
   producer: Producer,
   { queue, count, ids }: ClientRedrive,
@@ -70,11 +70,11 @@ async function move(
 ): Promise<number> {
   const skipped: JobDelivery[] = []
   let movedCount = 0
-  for (let left = count; left > 0 && movedCount !== ids?.size; ) {
+  for (let remainingCount = count; remainingCount > 0 && movedCount !== ids?.size; ) {
     const untilMs = performance.now() + TAKE_WAIT_MS
-    const letters = await stream.take({ count: Math.min(left, BATCH_COUNT), untilMs, signal: undefined })
+    const letters = await stream.take({ count: Math.min(remainingCount, BATCH_COUNT), untilMs, signal: undefined })
     if (letters.length === 0) break
-    left -= letters.length
+    remainingCount -= letters.length
     stream.hold(ALL_LETTERS)
     const chosen: JobMessage[] = []
     for (const letter of letters) {
@@ -94,12 +94,12 @@ async function move(
 function recordOf(letter: JobMessage, topic: string, hasPriorities: boolean): JobRecord {
   const all = headersOf(letter.headers)
   const headers = all.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX) && !REPLACED_HEADERS.has(key))
-  const origin = Number(headerText(all, DEAD_LETTER_HEADERS.partition))
+  const sourcePartition = Number(headerText(all, DEAD_LETTER_HEADERS.partition))
   // A delayed job that the topic rejected has partition -1, and has failed for all groups.
-  const group = origin < 0 ? null : headerText(all, DEAD_LETTER_HEADERS.group)
+  const group = sourcePartition < 0 ? null : headerText(all, DEAD_LETTER_HEADERS.group)
   // Brokers of release 0.2.0 ignore these headers. They take effect once the brokers are upgraded.
   headers.push({ key: JOB_HEADERS.redriven, value: Buffer.from(topic) })
   if (group !== null) headers.push({ key: JOB_HEADERS.onlyGroup, value: Buffer.from(group) })
-  const partition = hasPriorities ? (origin in PRIORITIES ? origin : 0) : undefined
+  const partition = hasPriorities ? (sourcePartition in PRIORITIES ? sourcePartition : 0) : undefined
   return { topic, key: letter.key ?? null, value: letter.value ?? null, headers, partition }
 }

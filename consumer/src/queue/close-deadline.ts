@@ -19,7 +19,10 @@ export class CloseDeadline {
   readonly #time: ClosingTime
   readonly #timer: NodeJS.Timeout | undefined
   #isProbing = false
-  /** Counts ticks instead of time, so that a handler that blocks the event loop is not mistaken for an outage. */
+  /**
+   * The number of ticks since a probe last succeeded. Ticks are counted instead of time, so that a handler that blocks
+   * the event loop is not mistaken for an outage.
+   */
   #silentTicks = 0
 
   /** @param timeoutMs undefined = 30 s while the cluster responds, 3 s while it does not. */

@@ -32,8 +32,8 @@ export interface QueueControls {
 /** Absent fields keep their values. */
 export type ControlChange = Pick<stratalog.v1.AlterQueueRequest.$Properties, 'paused' | 'rateLimit' | 'bindings'>
 
-const RATE_LIMIT: OptionNames<RateLimit> = { max: true, periodMs: true }
-const BINDING: OptionNames<Binding> = { key: true, headers: true }
+const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { max: true, periodMs: true }
+const BINDING_OPTIONS: OptionNames<Binding> = { key: true, headers: true }
 const POSITIVE: NumberRange = { default: 0, min: 1, max: UINT32_MAX }
 
 /** Errors: INVALID_CONFIG. */
@@ -50,7 +50,7 @@ export function rateLimitChange(limit: RateLimit | null): ControlChange {
   if (limit?.max === undefined || limit.periodMs === undefined) {
     throw invalidValue('rateLimit', limit, '{ max, periodMs } or null')
   }
-  checkOptions('rateLimit', limit, RATE_LIMIT)
+  checkOptions('rateLimit', limit, RATE_LIMIT_OPTIONS)
   const max = checkedInteger('rateLimit.max', limit.max, POSITIVE)
   return { rateLimit: { max, periodMs: checkedInteger('rateLimit.periodMs', limit.periodMs, POSITIVE) } }
 }
@@ -63,7 +63,7 @@ export function bindingsChange(bindings: readonly Binding[]): ControlChange {
 
 function bindingMessage(binding: Binding, index: number): stratalog.v1.Binding.$Properties {
   const name = `bindings[${index}]`
-  checkOptions(name, binding, BINDING)
+  checkOptions(name, binding, BINDING_OPTIONS)
   const { key, headers = {} } = binding
   return {
     keyPattern: key === undefined ? '' : checkedName(`${name}.key`, key),

@@ -36,7 +36,7 @@ export interface RedriveOptions extends QueueCallOptions {
   readonly ids?: readonly string[] | undefined
 }
 
-const REDRIVE: OptionNames<RedriveOptions> = { ids: 'list', signal: true }
+const REDRIVE_OPTIONS: OptionNames<RedriveOptions> = { ids: 'list', signal: true }
 const LETTER_ID = /^\d+@\d+$/
 /** Maximum dead letters per redrive request. */
 const REDRIVE_COUNT_MAX = 1000
@@ -84,7 +84,7 @@ export class DeadLetterQueue<_Value = unknown> {
    */
   retry(options: RedriveOptions = {}): Promise<number> {
     return this.#calls.track(async () => {
-      checkOptions('retry', options, REDRIVE)
+      checkOptions('retry', options, REDRIVE_OPTIONS)
       const signal = checkedSignal(options.signal)
       const ids = options.ids === undefined ? null : checkedIds(options.ids)
       // Count first, so that jobs that fail again during this call are not redriven a second time.
@@ -95,7 +95,9 @@ export class DeadLetterQueue<_Value = unknown> {
       } catch (error) {
         if (!isUnimplemented(error)) throw error
         const request = { queue: this.#source, count, ids: ids && new Set(ids) }
-        return await this.#calls.abortable(signal, (either) => redriveInClient(this.#calls, request, either))
+        return await this.#calls.abortable(signal, (combinedSignal) =>
+          redriveInClient(this.#calls, request, combinedSignal),
+        )
       }
     })
   }

@@ -31,7 +31,7 @@ export class GroupControls {
     await this.#setup.requireFeature(feature, signal)
     const { controls } = await alter().catch(async (error: unknown) => {
       if (!isQueueMissing(error)) throw error
-      await this.#setup.ensure({ signal, isFresh: true })
+      await this.#setup.ensure({ signal, forceRefresh: true })
       return await alter()
     })
     // Update the declared controls, so that applying them later does not undo this change.

@@ -11,12 +11,12 @@ const NESTED_COUNT_MAX = 10
  * is never empty.
  */
 export function jobErrorOf(thrown: unknown): JobError {
-  const name = textOf(() => (isStratalogError(thrown) ? thrown.code : Object(thrown).name)) || typeof thrown
-  const message = textOf(() => messageOf(thrown)) || textOf(() => nestedMessages(thrown)) || name
+  const name = readTextSafely(() => (isStratalogError(thrown) ? thrown.code : Object(thrown).name)) || typeof thrown
+  const message = readTextSafely(() => messageOf(thrown)) || readTextSafely(() => nestedMessages(thrown)) || name
   return {
     name: name.slice(0, LENGTH_MAX.name),
     message: message.slice(0, LENGTH_MAX.message),
-    stack: textOf(() => Object(thrown).stack).slice(0, LENGTH_MAX.stack),
+    stack: readTextSafely(() => Object(thrown).stack).slice(0, LENGTH_MAX.stack),
   }
 }
 
@@ -36,8 +36,8 @@ function nestedMessages(thrown: unknown): string {
   return nested.map(messageOf).join('; ')
 }
 
-/** Empty if `read` throws, or returns no string. */
-function textOf(read: () => unknown): string {
+/** Returns the result of `read`, or an empty string if it throws or returns anything but a string. */
+function readTextSafely(read: () => unknown): string {
   try {
     const text = read()
     return typeof text === 'string' ? text : ''

@@ -1,4 +1,4 @@
-/** Calls the handler of a run for one job, and reports the outcome: done, retry or fail. */
+/** Calls the handler of `queue.run` for one job, and reports the outcome to the broker: done, retry or fail. */
 import type { Client } from '@stratalog/client'
 import { messageOf, StratalogError, withResolvers } from '@stratalog/proto'
 import { callWithin, hookWithin } from '../call-scope.ts'
@@ -30,7 +30,7 @@ export class JobExecutor<T> {
     this.#onHookFailed = onHookFailed
   }
 
-  /** Resolves with the handler's result. Errors: the handler's; HANDLER_TIMED_OUT. */
+  /** Resolves with the handler's result. Errors: any error that the handler throws; HANDLER_TIMED_OUT. */
   async handle(job: Job<T>, message: JobMessage, outputs: JobOutputs | null): Promise<unknown> {
     let isFinished = false
     const call = (): unknown =>
@@ -44,25 +44,25 @@ export class JobExecutor<T> {
   }
 
   /** Acknowledges the job. Never rejects. */
-  async succeeded(job: Job<T>, result: unknown, outputs: JobOutputs | null): Promise<void> {
+  async reportSuccess(job: Job<T>, result: unknown, outputs: JobOutputs | null): Promise<void> {
     const { client, queue, group } = this.#context
     // A job from `request` has reply headers. Only the default group, which has the queue's name, responds to it.
     const mayBeRequest = job.headers.length > 0 && group === queue
     if (outputs === null) {
       if (mayBeRequest) await respondTo(client, queue, job, result)
-      await job.done().catch((error: unknown) => this.#warnUnstored(job, error))
+      await job.done().catch((error: unknown) => this.#warnResultNotStored(job, error))
       return
     }
     if (mayBeRequest) outputs.expedite()
     try {
       if ((await outputs.commit()) && mayBeRequest) await respondTo(client, queue, job, result)
     } catch (error) {
-      await this.failed(job, error)
+      await this.reportFailure(job, error)
     }
   }
 
   /** Retries or fails the job, as `onError` decides. Never rejects. */
-  async failed(job: Job<T>, error: unknown): Promise<void> {
+  async reportFailure(job: Job<T>, error: unknown): Promise<void> {
     const { client, queue } = this.#context
     client.options.logger.warn(
       { queue, job: job.id, attempt: job.attempt, err: error },
@@ -75,7 +75,8 @@ export class JobExecutor<T> {
       return 'retry'
     })
     // The hook may have ended the job itself.
-    if (!job.isEnded) await report(job, decision, error).catch((cause: unknown) => this.#warnUnstored(job, cause))
+    if (!job.isEnded)
+      await sendDecision(job, decision, error).catch((cause: unknown) => this.#warnResultNotStored(job, cause))
     if (hookErrors.length > 0) this.#onHookFailed(hookErrors[0])
   }
 
@@ -116,7 +117,7 @@ export class JobExecutor<T> {
     }
   }
 
-  /** Errors: any error thrown by `onError`. */
+  /** Returns what to do with a failed job, according to `onError`. Errors: any error thrown by `onError`. */
   async #decide(job: Job<T>, error: unknown): Promise<FailureDecision> {
     const { onError } = this.#options
     if (typeof onError !== 'function') return onError
@@ -139,7 +140,7 @@ export class JobExecutor<T> {
     }
   }
 
-  #warnUnstored(job: Job<T>, error: unknown): void {
+  #warnResultNotStored(job: Job<T>, error: unknown): void {
     const { client, queue } = this.#context
     client.options.logger.warn(
       { queue, job: job.id, err: error },
@@ -148,7 +149,7 @@ export class JobExecutor<T> {
   }
 }
 
-function report(job: Job<unknown>, decision: FailureDecision, thrown: unknown): Promise<void> {
+function sendDecision(job: Job<unknown>, decision: FailureDecision, thrown: unknown): Promise<void> {
   const error = thrown ?? String(thrown)
   if (decision === 'fail') return job.fail(error)
   return job.retry(decision === 'retry' ? { error } : { error, delayMs: decision.retryAfterMs })

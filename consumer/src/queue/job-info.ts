@@ -63,7 +63,7 @@ export class JobDecoder<T> {
     this.#serde = serde
   }
 
-  peeked(message: JobMessage): PeekedJob<T> {
+  toPeekedJob(message: JobMessage): PeekedJob<T> {
     const headers = headersOf(message.headers)
     const fields = {
       id: idOf(message.delivery ?? {}),
@@ -76,9 +76,9 @@ export class JobDecoder<T> {
     return this.#withValue(fields, message.value)
   }
 
-  info({ job, state, retryAtMs, progress, lastError }: stratalog.v1.JobStatus.$Properties): JobInfo<T> {
+  toJobInfo({ job, state, retryAtMs, progress, lastError }: stratalog.v1.JobStatus.$Properties): JobInfo<T> {
     const name = state === JOB_STATES.taken ? 'taken' : state === JOB_STATES.delayed ? 'delayed' : 'ready'
-    return Object.assign(this.peeked(job ?? {}), {
+    return Object.assign(this.toPeekedJob(job ?? {}), {
       state: name,
       retryAt: name === 'delayed' ? (retryAtMs ?? null) : null,
       progress: progress ? parseProgress(progress) : null,
@@ -86,7 +86,7 @@ export class JobDecoder<T> {
     } as const)
   }
 
-  scheduled({ job, owner }: stratalog.v1.DelayedJobStatus.$Properties): ScheduledJob<T> {
+  toScheduledJob({ job, owner }: stratalog.v1.DelayedJobStatus.$Properties): ScheduledJob<T> {
     const fields = {
       state: 'scheduled',
       id: job?.id ?? '',

@@ -4,6 +4,7 @@ import type { JobDelivery } from './job-messages.ts'
 
 export interface HeldJob {
   readonly delivery: JobDelivery
+  /** Called when the worker has lost the job's lock. */
   lose(error: StratalogError): void
 }
 
@@ -33,8 +34,8 @@ export class JobLocks {
 
   /** Marks jobs as lost after the broker has reclaimed them. */
   expire(deliveries: readonly JobDelivery[]): void {
-    const names = new Set(deliveries.map(deliveryKey))
-    const lost = [...this.#held].filter(({ delivery }) => names.has(deliveryKey(delivery)))
+    const expiredKeys = new Set(deliveries.map(deliveryKey))
+    const lost = [...this.#held].filter(({ delivery }) => expiredKeys.has(deliveryKey(delivery)))
     this.#lose(lost, 'the lock expired, or the job was removed, before the job was acknowledged')
   }
 

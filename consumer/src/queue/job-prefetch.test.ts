@@ -19,7 +19,7 @@ function opened(countMax = 10_000) {
 
 /** Handlers one after the other. */
 function handle(prefetch: JobPrefetch, count: number, ms: number): void {
-  for (let i = 1; i <= count; i++) prefetch.handled(1000 + (i - 1) * ms, 1000 + i * ms)
+  for (let i = 1; i <= count; i++) prefetch.recordHandlerFinished(1000 + (i - 1) * ms, 1000 + i * ms)
 }
 
 test('there are as many prefetched jobs as are done in 50 ms, and none when handlers take long', () => {

@@ -18,7 +18,7 @@ const WINDOW_MS = 10
 /** The number of recent jobs that the averages cover. */
 const AVERAGE_JOB_COUNT = 16
 
-class WaitingJob implements HeldJob {
+class PrefetchedJob implements HeldJob {
   readonly message: JobMessage
   readonly delivery: JobDelivery
   readonly #onLost: () => void
@@ -40,19 +40,20 @@ export class JobPrefetch {
   readonly #stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>
   readonly #countMax: number
   /** The prefetched jobs. Some may have lost their locks. */
-  readonly #jobs: WaitingJob[] = []
+  readonly #jobs: PrefetchedJob[] = []
   #lostCount = 0
   readonly #onLost = (): void => {
     this.#lostCount++
   }
+  /** The total number of jobs that `take` has returned. */
   #takenCount = 0
-  #checkedCount = 0
-  #handlerMs: number | null = null
-  #jobBytes = 0
+  #takenCountAtLastCheck = 0
+  #averageHandlerMs: number | null = null
+  #averageJobBytes = 0
   #windowStartMs = 0
-  #windowCount = 0
+  #windowJobCount = 0
   /** The desired number of prefetched jobs. */
-  #target = 0
+  #targetCount = 0
 
   constructor(stream: Pick<WorkStream, 'hold' | 'release' | 'giveBack'>, countMax: number) {
     this.#stream = stream
@@ -61,14 +62,14 @@ export class JobPrefetch {
 
   /** The number of jobs still needed to reach the target. */
   get missingCount(): number {
-    return this.#target - (this.#jobs.length - this.#lostCount)
+    return this.#targetCount - (this.#jobs.length - this.#lostCount)
   }
 
   add(message: JobMessage): void {
-    const job = new WaitingJob(message, this.#onLost)
+    const job = new PrefetchedJob(message, this.#onLost)
     this.#stream.hold(job)
     this.#jobs.push(job)
-    this.#jobBytes += ((message.value?.length ?? 0) - this.#jobBytes) / AVERAGE_JOB_COUNT
+    this.#averageJobBytes += ((message.value?.length ?? 0) - this.#averageJobBytes) / AVERAGE_JOB_COUNT
   }
 
   /** Removes and returns the next job; null if there is none. */
@@ -86,30 +87,32 @@ export class JobPrefetch {
   }
 
   /** Records that a handler has finished. */
-  handled(startMs: number, nowMs: number): void {
+  recordHandlerFinished(startMs: number, nowMs: number): void {
     const ms = nowMs - startMs
-    this.#handlerMs = this.#handlerMs === null ? ms : this.#handlerMs + (ms - this.#handlerMs) / AVERAGE_JOB_COUNT
-    this.#windowCount++
+    this.#averageHandlerMs =
+      this.#averageHandlerMs === null ? ms : this.#averageHandlerMs + (ms - this.#averageHandlerMs) / AVERAGE_JOB_COUNT
+    this.#windowJobCount++
     const windowMs = nowMs - this.#windowStartMs
     if (windowMs < WINDOW_MS) return
-    const countMax = Math.min(this.#countMax, BYTES_MAX / Math.max(1, this.#jobBytes))
-    const isQuick = this.#handlerMs <= HANDLER_MS_MAX
-    this.#target = isQuick ? Math.floor(Math.min(countMax, (this.#windowCount / windowMs) * PREFETCH_MS)) : 0
+    const countMax = Math.min(this.#countMax, BYTES_MAX / Math.max(1, this.#averageJobBytes))
+    const isQuick = this.#averageHandlerMs <= HANDLER_MS_MAX
+    this.#targetCount = isQuick ? Math.floor(Math.min(countMax, (this.#windowJobCount / windowMs) * PREFETCH_MS)) : 0
     this.#windowStartMs = nowMs
-    this.#windowCount = 0
+    this.#windowJobCount = 0
   }
 
   /** Returns the jobs to the broker if none was taken since the previous call. Must be called periodically. */
   giveBackIfStuck(): void {
-    if (this.#takenCount === this.#checkedCount) void this.giveBack()
-    this.#checkedCount = this.#takenCount
+    if (this.#takenCount === this.#takenCountAtLastCheck) void this.giveBack()
+    this.#takenCountAtLastCheck = this.#takenCount
   }
 
   /** Returns the jobs to the broker for other workers. Resolves when the broker has stored their release. */
   async giveBack(): Promise<void> {
-    this.#target = 0
-    const given: Promise<void>[] = []
-    for (let message = this.take(); message !== null; message = this.take()) given.push(this.#stream.giveBack(message))
-    await Promise.all(given)
+    this.#targetCount = 0
+    const releases: Promise<void>[] = []
+    for (let message = this.take(); message !== null; message = this.take())
+      releases.push(this.#stream.giveBack(message))
+    await Promise.all(releases)
   }
 }

@@ -19,8 +19,9 @@ export interface RunnerContext<T> extends ExecutorContext {
   /** Resolves when the queue exists. */
   readonly createQueue: (signal: AbortSignal) => Promise<void>
   readonly openStream: (handlers: Pick<WorkStreamOptions, 'onJobs' | 'onEnded'>) => JobOrigin<T>
+  /** Checks whether the cluster is reachable while the run stops; see close-deadline.ts. */
   readonly probe: Probe
-  /** Limits the wait for results to be stored after the run's signal; undefined = the default. */
+  /** Limits the wait for results to be stored after the run's signal has aborted; undefined = the default. */
   readonly closeTimeoutMs: number | undefined
 }
 
@@ -28,9 +29,9 @@ export interface RunnerContext<T> extends ExecutorContext {
  * Limits the results that await the broker's confirmation. No job starts at the limit, which is the larger of `count`
  * and `factor` times the concurrency.
  */
-const STORING_MAX = { count: 1000, factor: 16 }
+const UNCONFIRMED_RESULTS_MAX = { count: 1000, factor: 16 }
 /** The most jobs that a worker may request. */
-const WANT_MAX = 10_000
+const REQUESTED_JOBS_MAX = 10_000
 const STUCK_CHECK_INTERVAL_MS = 100
 /**
  * Maximum time for starting handlers within one event loop turn. Without it, synchronous handlers would block lock
@@ -49,7 +50,7 @@ export class JobRunner<T> {
   readonly #abortController = new AbortController()
   readonly #changed = new ChangeSignal()
   #runningCount = 0
-  #storingCount = 0
+  #unconfirmedResultCount = 0
   /** Null without transactions. */
   #series: JobSeries | null = null
   /**
@@ -69,7 +70,7 @@ export class JobRunner<T> {
       onEnded: (error) => (error.code === 'CLIENT_CLOSED' ? this.#finished.resolve() : this.#finished.reject(error)),
     })
     this.#stream = this.#origin.stream
-    this.#prefetch = new JobPrefetch(this.#stream, WANT_MAX - options.concurrency)
+    this.#prefetch = new JobPrefetch(this.#stream, REQUESTED_JOBS_MAX - options.concurrency)
     this.#executor = new JobExecutor(options, context, this.#finished.reject)
   }
 
@@ -77,7 +78,7 @@ export class JobRunner<T> {
   async run(): Promise<void> {
     const { client } = this.#context
     const stopListening = onAbort(this.#options.signal, () => void this.#stopOnSignal())
-    const checks = setInterval(() => this.#prefetch.giveBackIfStuck(), STUCK_CHECK_INTERVAL_MS).unref()
+    const stuckCheckTimer = setInterval(() => this.#prefetch.giveBackIfStuck(), STUCK_CHECK_INTERVAL_MS).unref()
     try {
       if (client.closed) throw client.closing.reason
       if (this.#stopping === null) {
@@ -88,12 +89,14 @@ export class JobRunner<T> {
       await this.#finished.promise
     } finally {
       this.abort()
-      clearInterval(checks)
+      clearInterval(stuckCheckTimer)
       stopListening()
     }
   }
 
-  /** Finishes the jobs in progress, and returns those that have not started. Resolves when their results are stored. */
+  /**
+   * Finishes the jobs in progress, and returns the prefetched jobs to the broker. Resolves when all results are stored.
+   */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop()
     return this.#stopping
@@ -123,14 +126,14 @@ export class JobRunner<T> {
     void this.#prefetch.giveBack()
     await this.#until(() => this.#runningCount === 0)
     await this.#series?.end(this.#context.client.options.requestTimeoutMs)
-    await this.#until(() => this.#storingCount === 0)
+    await this.#until(() => this.#unconfirmedResultCount === 0)
     await this.#stream.drained()
     this.#stream.close()
   }
 
   /**
-   * Stops the run when its signal aborts. Running handlers have no time limit. Storing their results does, so that an
-   * outage cannot keep the run from ending.
+   * Stops the run when its signal aborts. Waits for running handlers without a time limit. The wait for their results
+   * to be stored is limited, so that an outage cannot keep the run from ending.
    */
   async #stopOnSignal(): Promise<void> {
     const { probe, closeTimeoutMs } = this.#context
@@ -149,17 +152,17 @@ export class JobRunner<T> {
 
   #onJobs(jobs: readonly JobMessage[]): void {
     for (const job of jobs) this.#prefetch.add(job)
-    if (this.#stopping === null) this.#fill()
+    if (this.#stopping === null) this.#startAndRequestJobs()
     else void this.#prefetch.giveBack()
   }
 
   #resume(): void {
     this.#isSuspended = false
-    this.#fill()
+    this.#startAndRequestJobs()
   }
 
   /** Starts jobs while there is capacity, and requests more. */
-  #fill(): void {
+  #startAndRequestJobs(): void {
     if (!this.#isActive()) return
     const capacity = this.#series?.waitForCapacity() ?? null
     if (capacity !== null) {
@@ -168,11 +171,15 @@ export class JobRunner<T> {
       return
     }
     const { concurrency } = this.#options
-    if (this.#storingCount >= Math.max(STORING_MAX.count, STORING_MAX.factor * concurrency)) return
+    if (
+      this.#unconfirmedResultCount >=
+      Math.max(UNCONFIRMED_RESULTS_MAX.count, UNCONFIRMED_RESULTS_MAX.factor * concurrency)
+    )
+      return
     while (this.#runningCount < concurrency) {
       const message = this.#prefetch.take()
       if (message === null) break
-      void this.#work(message)
+      void this.#processJob(message)
       // A handler may have stopped the run, or exceeded TURN_MS_MAX.
       if (!this.#isActive()) return
     }
@@ -201,8 +208,8 @@ export class JobRunner<T> {
     }
   }
 
-  /** Never rejects. */
-  async #work(message: JobMessage): Promise<void> {
+  /** Runs the handler for one job, and reports the outcome. Never rejects. */
+  async #processJob(message: JobMessage): Promise<void> {
     this.#runningCount++
     const job = new Job(this.#origin, message)
     const outputs = this.#series?.begin(job) ?? null
@@ -212,22 +219,22 @@ export class JobRunner<T> {
     try {
       const result = await this.#executor.handle(job, message, outputs)
       if (job.isEnded) outputs?.drop()
-      else stored = this.#executor.succeeded(job, result, outputs)
+      else stored = this.#executor.reportSuccess(job, result, outputs)
     } catch (error) {
       outputs?.drop()
       // After the run has ended, the error is probably only the handler's reaction to its signal.
-      if (!this.#abortController.signal.aborted) stored = this.#executor.failed(job, error)
+      if (!this.#abortController.signal.aborted) stored = this.#executor.reportFailure(job, error)
     }
-    this.#prefetch.handled(startMs, performance.now())
+    this.#prefetch.recordHandlerFinished(startMs, performance.now())
     this.#runningCount--
-    this.#storingCount++
+    this.#unconfirmedResultCount++
     this.#changed.notify()
-    this.#fill()
+    this.#startAndRequestJobs()
     // No further job can join the next transaction, so start it now.
     if (this.#runningCount === 0) outputs?.expedite()
     await stored
-    this.#storingCount--
+    this.#unconfirmedResultCount--
     this.#changed.notify()
-    this.#fill()
+    this.#startAndRequestJobs()
   }
 }

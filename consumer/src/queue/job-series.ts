@@ -19,13 +19,13 @@ export interface JobSeriesOptions {
   readonly signal: AbortSignal
 }
 
-/** Errors: CLIENT_CLOSED of the producer. */
+/** Errors: CLIENT_CLOSED if the producer is closed. */
 export async function openJobSeries({ transactions, ...options }: JobSeriesOptions): Promise<JobSeries> {
   const series = await transactions.transaction((tx) =>
     tx.series<JobOutputs>({
       ...options,
-      offsetsOf: (all) => combineOffsets(all.map((each) => each.part)),
-      onDropped: (outputs) => outputs.settle(false),
+      offsetsOf: (all) => combineOffsets(all.map((each) => each.acknowledgement)),
+      onDropped: (outputs) => outputs.resolveCommit(false),
       onRefused: (outputs, error) => outputs.reject(error),
     }),
   )
@@ -61,21 +61,21 @@ export class JobOutputs {
   readonly #job: Job<unknown>
   readonly #input: SeriesInput<unknown, unknown>
   /** The job's acknowledgement, to be staged in the transaction. */
-  readonly part: TransactionOffsets
+  readonly acknowledgement: TransactionOffsets
   /** The `tx` that the handler receives. */
   readonly tx: Outputs<unknown, unknown>
-  readonly #ended = withResolvers<boolean>()
+  readonly #commitResult = withResolvers<boolean>()
 
   constructor(series: Series, job: Job<unknown>) {
     this.#job = job
     this.#input = series.add(this, this)
     this.tx = this.#input.attempt()
-    const part = job.transactionJob()
-    this.part = {
-      ...part,
+    const acknowledgement = job.transactionJob()
+    this.acknowledgement = {
+      ...acknowledgement,
       committed: () => {
-        part.committed()
-        this.settle(true)
+        acknowledgement.committed()
+        this.resolveCommit(true)
       },
     }
     job.signal.addEventListener('abort', () => series.lose(this), { once: true })
@@ -91,7 +91,7 @@ export class JobOutputs {
    */
   commit(): Promise<boolean> {
     this.#input.finish()
-    return this.#ended.promise
+    return this.#commitResult.promise
   }
 
   /** Starts the next transaction without waiting for more jobs. */
@@ -104,12 +104,12 @@ export class JobOutputs {
     this.#input.drop()
   }
 
-  settle(isCommitted: boolean): void {
-    this.#ended.resolve(isCommitted)
+  resolveCommit(isCommitted: boolean): void {
+    this.#commitResult.resolve(isCommitted)
   }
 
   reject(error: StratalogError): void {
-    this.#ended.reject(error)
+    this.#commitResult.reject(error)
     this.drop()
   }
 }
@@ -118,15 +118,15 @@ export class JobOutputs {
  * Combines the acknowledgements of several jobs. They are staged concurrently. Staging fails with the first error, but
  * only after all have completed, so that each job learns whether its lock is lost.
  */
-function combineOffsets(parts: readonly TransactionOffsets[]): TransactionOffsets {
+function combineOffsets(acknowledgements: readonly TransactionOffsets[]): TransactionOffsets {
   return {
-    groupId: parts[0]!.groupId,
+    groupId: acknowledgements[0]!.groupId,
     stage: async (transaction, timeoutMs) => {
-      const staged = await Promise.allSettled(parts.map((part) => part.stage(transaction, timeoutMs)))
+      const staged = await Promise.allSettled(acknowledgements.map((part) => part.stage(transaction, timeoutMs)))
       for (const each of staged) if (each.status === 'rejected') throw each.reason
     },
     committed: () => {
-      for (const part of parts) part.committed()
+      for (const part of acknowledgements) part.committed()
     },
   }
 }

@@ -36,8 +36,8 @@ export class JobWriter<T> {
   }
 
   /** @returns the ids of the jobs. */
-  async put(values: readonly T[], given: PutOptions | undefined): Promise<string[]> {
-    const options = given === undefined ? DEFAULTS : resolvePutOptions(given, values.length)
+  async put(values: readonly T[], rawOptions: PutOptions | undefined): Promise<string[]> {
+    const options = rawOptions === undefined ? DEFAULTS : resolvePutOptions(rawOptions, values.length)
     const records = Array.from(values, (value) => this.#recordOf(value, options))
     const { key, signal } = options
     const turn = key === null ? null : this.#order.enter(String(key), routeOf(options))
@@ -61,11 +61,11 @@ export class JobWriter<T> {
   }
 
   /**
-   * Sends a request job after the earlier puts of its key. Later puts do not wait for the response. The request's
-   * handler may itself make such puts, which would deadlock.
+   * Sends a request job after the earlier puts of its key. Later puts of that key do not wait for the response,
+   * because the request's handler may itself make such a put, and waiting would then deadlock.
    */
-  async request(value: T, given: RequestOptions): Promise<unknown> {
-    const { put, timeoutMs } = resolveRequestOptions(given)
+  async request(value: T, rawOptions: RequestOptions): Promise<unknown> {
+    const { put, timeoutMs } = resolveRequestOptions(rawOptions)
     const record = this.#recordOf(value, put)
     const deadlineMs = performance.now() + timeoutMs
     const earlier = put.key === null ? null : this.#order.ended(String(put.key))
@@ -99,7 +99,7 @@ export class JobWriter<T> {
    * Assigns the partition for a high or low priority. Jobs of normal priority are assigned their partition later, by
    * `#normalPartition`.
    */
-  #partitioned(
+  #withPriorityPartition(
     records: readonly JobRecord[],
     { key, headers, priority = 'normal' }: ResolvedPutOptions,
   ): readonly JobRecord[] {
@@ -108,15 +108,15 @@ export class JobWriter<T> {
       PRIORITIES.indexOf(priority),
       key !== null && this.#setup.isByKey,
     )
-    const all = priorityHeader === null ? headers : { ...headers, [JOB_HEADERS.priority]: priorityHeader }
-    return records.map((record) => ({ ...record, partition, headers: all }))
+    const allHeaders = priorityHeader === null ? headers : { ...headers, [JOB_HEADERS.priority]: priorityHeader }
+    return records.map((record) => ({ ...record, partition, headers: allHeaders }))
   }
 
   #setupRequest({ priority, gatedOption, signal }: ResolvedPutOptions, wasMissing: boolean): SetupRequest {
     return {
       signal,
       priorities: priority === undefined ? undefined : priority === 'normal' ? 'preferred' : 'required',
-      isFresh: wasMissing || (gatedOption !== null && !this.#setup.hasFeatures),
+      forceRefresh: wasMissing || (gatedOption !== null && !this.#setup.hasRequiredFeatureLevel),
     }
   }
 
@@ -134,10 +134,16 @@ export class JobWriter<T> {
     if (records.length === 0) return []
     if (timing !== null) {
       const priority = PRIORITIES.indexOf(options.priority ?? 'normal')
-      const request = { queue: this.#queue, timing, priority, isDeduplicated: this.#setup.hasFeatures, signal }
+      const request = {
+        queue: this.#queue,
+        timing,
+        priority,
+        isDeduplicated: this.#setup.hasRequiredFeatureLevel,
+        signal,
+      }
       return await tracePut(records, (traced) => delayJobs(this.#calls, { ...request, records: traced }))
     }
-    const partitioned = this.#partitioned(records, options)
+    const partitioned = this.#withPriorityPartition(records, options)
     if (fullTimeoutMs !== null) {
       return await tracePut(partitioned, async ([traced]) => {
         const record = { ...traced!, partition: traced!.partition ?? this.#normalPartition() ?? undefined }

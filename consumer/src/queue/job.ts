@@ -30,7 +30,7 @@ export interface RetryOptions {
   readonly error?: unknown
 }
 
-/** Shared by all jobs of a stream. */
+/** The context that all jobs of a work stream share. */
 export interface JobOrigin<T> {
   readonly queue: string
   readonly stream: WorkStream
@@ -44,7 +44,7 @@ export interface JobOrigin<T> {
   readonly checkFeature: (feature: string) => Promise<void> | null
 }
 
-const RETRY: OptionNames<RetryOptions> = { delayMs: true, error: true }
+const RETRY_OPTION_NAMES: OptionNames<RetryOptions> = { delayMs: true, error: true }
 const STAGE_BACKOFF: BackoffOptions = { initialMs: 5, maxMs: 500 }
 const PROGRESS_BYTES_MAX = 4096
 
@@ -68,9 +68,9 @@ export class Job<T> {
   readonly #bytes: Buffer | null
   #isEnded = false
   /** Created when the signal is first used. */
-  #aborting: AbortController | null = null
+  #abortController: AbortController | null = null
   #abortReason: StratalogError | null = null
-  #loss: StratalogError | null = null
+  #lockLostError: StratalogError | null = null
 
   static {
     abortJob = (job, reason) => job.#abort(reason)
@@ -101,9 +101,9 @@ export class Job<T> {
    * queue is closed.
    */
   get signal(): AbortSignal {
-    this.#aborting ??= new AbortController()
-    if (this.#abortReason !== null) this.#aborting.abort(this.#abortReason)
-    return this.#aborting.signal
+    this.#abortController ??= new AbortController()
+    if (this.#abortReason !== null) this.#abortController.abort(this.#abortReason)
+    return this.#abortController.signal
   }
 
   /** Whether `done`, `retry` or `fail` was called. */
@@ -125,7 +125,7 @@ export class Job<T> {
 
   /** Returns the job for redelivery to any worker. Errors: as {@link done}; INVALID_CONFIG. */
   async retry(options: RetryOptions = {}): Promise<void> {
-    checkOptions('retry', options, RETRY)
+    checkOptions('retry', options, RETRY_OPTION_NAMES)
     const { delayMs, error } = options
     const retry = delayMs === undefined ? {} : { delayMs: checkedRetryDelay('delayMs', delayMs) }
     await this.#end(error === undefined ? { retry } : { retry, error: jobErrorOf(error) })
@@ -153,8 +153,8 @@ export class Job<T> {
     }
     const report = async (): Promise<void> => {
       if (this.#isEnded) throw this.#alreadyEndedError()
-      if (this.#loss !== null) throw this.#loss
-      await this.#settle({ progress })
+      if (this.#lockLostError !== null) throw this.#lockLostError
+      await this.#sendOutcome({ progress })
     }
     const reported = this.#origin.checkFeature('job progress')?.then(report) ?? report()
     // Avoid an unhandled rejection, because reports need not be awaited. The job's signal also reports a lost lock.
@@ -162,7 +162,7 @@ export class Job<T> {
     return reported
   }
 
-  /** For `tx.done` of a producer's transaction. Errors: JOB_ENDED. */
+  /** Returns the job's acknowledgement in the form that `tx.done` adds to a transaction. Errors: JOB_ENDED. */
   transactionJob(): TransactionOffsets {
     if (this.#isEnded) throw this.#alreadyEndedError()
     const { stream } = this.#origin
@@ -179,20 +179,20 @@ export class Job<T> {
 
   /** Renews its lock. Rarely needed, because all locks are renewed while the process runs. Errors: LOCK_LOST. */
   extend(): Promise<void> {
-    return this.#settle({ extend: true })
+    return this.#sendOutcome({ extend: true })
   }
 
   #abort(reason: StratalogError): void {
     this.#abortReason ??= reason
-    this.#aborting?.abort(reason)
+    this.#abortController?.abort(reason)
   }
 
   #lose(error: StratalogError): void {
-    this.#loss = error
+    this.#lockLostError = error
     this.#abort(error)
   }
 
-  #settle(outcome: JobOutcome): Promise<void> {
+  #sendOutcome(outcome: JobOutcome): Promise<void> {
     const { stream, queue } = this.#origin
     // In a re-created queue, the same partition and offset identify a different job.
     if (stream.topicId !== this.#topicId) return Promise.reject(queueDeleted(queue))
@@ -204,9 +204,9 @@ export class Job<T> {
    * still commit. Errors: LOCK_LOST, CLIENT_CLOSED.
    */
   async #stage(transaction: TransactionId, deadlineMs: number): Promise<void> {
-    for (let failureCount = 1; this.#loss === null; failureCount++) {
+    for (let failureCount = 1; this.#lockLostError === null; failureCount++) {
       try {
-        await this.#settle({ doneWith: transaction })
+        await this.#sendOutcome({ doneWith: transaction })
         break
       } catch (error) {
         if (isStratalogError(error, 'LOCK_LOST')) this.#lose(error)
@@ -214,7 +214,7 @@ export class Job<T> {
       }
       await delay(backoffDelayMs(failureCount, STAGE_BACKOFF, Math.random))
     }
-    if (this.#loss !== null) throw this.#loss
+    if (this.#lockLostError !== null) throw this.#lockLostError
   }
 
   #alreadyEndedError(): StratalogError {
@@ -225,14 +225,14 @@ export class Job<T> {
     if (this.#isEnded) throw this.#alreadyEndedError()
     this.#isEnded = true
     try {
-      await this.#settle(outcome)
+      await this.#sendOutcome(outcome)
     } finally {
       this.#origin.stream.release(this.#held)
     }
   }
 }
 
-/** Null if the value has no JSON form, or is too large. */
+/** Returns a progress report as JSON; null if the value has no JSON form, or is too large. */
 function progressText(value: unknown): string | null {
   try {
     const text = JSON.stringify(value)

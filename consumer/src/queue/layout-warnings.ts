@@ -12,16 +12,16 @@ export function layoutWarnings(
   { name, configs, partitions }: TopicMetadata,
 ): Notice[] {
   const messages = [...warnings]
-  const differs = (option: keyof QueueLayout, actual: string | number | boolean): void => {
+  const warnIfDifferent = (option: keyof QueueLayout, actual: string | number | boolean): void => {
     if (wanted[option] === undefined || wanted[option] === actual) return
     messages.push(`option ${option} is ${wanted[option]}, but the existing queue ${name} has ${actual}, which applies`)
   }
   // Newer brokers apply the requested settings or warn about them. The request cannot express `order: 'put'` or
   // `priorities: false`, so those are always checked here.
   const isOldBroker = featureLevel === 0
-  if (isOldBroker || wanted.order === 'put') differs('order', configs['queue.order'] ?? 'put')
-  if (isOldBroker || wanted.priorities === false) differs('priorities', configs['queue.priorities'] === 'yes')
-  if (isOldBroker) differs('partitionCount', partitions.length)
+  if (isOldBroker || wanted.order === 'put') warnIfDifferent('order', configs['queue.order'] ?? 'put')
+  if (isOldBroker || wanted.priorities === false) warnIfDifferent('priorities', configs['queue.priorities'] === 'yes')
+  if (isOldBroker) warnIfDifferent('partitionCount', partitions.length)
   if (isOldBroker && configs['retention.ms'] === undefined) {
     messages.push(`the topic of queue ${name} has the default retention, which also deletes jobs that are not done`)
   }

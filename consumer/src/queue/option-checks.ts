@@ -15,7 +15,7 @@ export type JobHeaders = Readonly<Record<string, string | Uint8Array>>
 /** The largest delay or period that the protocol can carry, about 49 days. */
 export const UINT32_MAX: number = 2 ** 32 - 1
 
-const CALL: OptionNames<QueueCallOptions> = { signal: true }
+const CALL_OPTION_NAMES: OptionNames<QueueCallOptions> = { signal: true }
 const ID_LENGTH_MAX = 255
 
 /** As `invalidOption`, but shows the value with its type, so that `7` and `'7'` differ. */
@@ -33,7 +33,7 @@ export function checkedSignal(signal: AbortSignal | undefined): AbortSignal | un
 export function signalOf(method: string, options: QueueCallOptions): AbortSignal | undefined {
   // `ids.map(queue.cancel, queue)` passes the array index as `options`.
   if (typeof options === 'number') return undefined
-  checkOptions(method, options, CALL)
+  checkOptions(method, options, CALL_OPTION_NAMES)
   return checkedSignal(options.signal)
 }
 

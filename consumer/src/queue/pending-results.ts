@@ -14,8 +14,9 @@ interface Result {
 
 /** Limits of one request; the broker accepts about twice as much. */
 const REQUEST_MAX = { bytes: 2 * 1024 * 1024, count: 4000 }
+/** The estimated size of a result without its strings. */
 const RESULT_BYTES = 100
-const UTF8_BYTES_MAX = 3
+const UTF8_BYTES_PER_CHAR_MAX = 3
 
 export class PendingResults {
   #unsent: Result[] = []
@@ -43,7 +44,7 @@ export class PendingResults {
   }
 
   /** Returns the results for the next request, and marks them as sent. */
-  nextRequest(): ResultMessage[] {
+  takeNextRequest(): ResultMessage[] {
     const messages: ResultMessage[] = []
     let bytes = 0
     for (const result of this.#unsent) {
@@ -57,14 +58,15 @@ export class PendingResults {
     return messages
   }
 
-  confirm(count: number, refusals: readonly stratalog.v1.JobRefusal.$Properties[]): void {
-    for (let left = count; left > 0 && this.#requestSizes.length > 0; ) {
+  /** Resolves the oldest `count` sent results, except those that the broker has rejected, which fail with its error. */
+  confirm(count: number, rejections: readonly stratalog.v1.JobRefusal.$Properties[]): void {
+    for (let remainingCount = count; remainingCount > 0 && this.#requestSizes.length > 0; ) {
       const first = this.#requestSizes[0]!
-      if (first > left) this.#requestSizes[0] = first - left
+      if (first > remainingCount) this.#requestSizes[0] = first - remainingCount
       else this.#requestSizes.shift()
-      left -= first
+      remainingCount -= first
     }
-    const errors = new Map(refusals.map(({ index, error }) => [index ?? 0, error]))
+    const errors = new Map(rejections.map(({ index, error }) => [index ?? 0, error]))
     for (const [index, { resolve, reject }] of this.#sent.splice(0, count).entries()) {
       const error = errors.get(index)
       if (error) reject(fromErrorDetail(error))
@@ -86,5 +88,5 @@ export class PendingResults {
 
 function sizeOf({ fail, progress, error }: ResultMessage): number {
   const errorLength = error ? (error.name?.length ?? 0) + (error.message?.length ?? 0) + (error.stack?.length ?? 0) : 0
-  return RESULT_BYTES + UTF8_BYTES_MAX * ((fail?.length ?? 0) + (progress?.length ?? 0) + errorLength)
+  return RESULT_BYTES + UTF8_BYTES_PER_CHAR_MAX * ((fail?.length ?? 0) + (progress?.length ?? 0) + errorLength)
 }

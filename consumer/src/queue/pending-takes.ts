@@ -36,7 +36,7 @@ export class PendingTakes {
     this.#onChange = onChange
   }
 
-  /** Includes cancelled takes whose response is outstanding. */
+  /** The number of pending takes, including cancelled ones whose response is outstanding. */
   get size(): number {
     return this.#takes.size
   }
@@ -45,7 +45,7 @@ export class PendingTakes {
     return this.#unsent.size + this.#unsentCancellations.length > 0
   }
 
-  /** Resolves with no jobs if there are none in time. Errors: CANCELLED. */
+  /** Adds a take. Resolves with its jobs, or with an empty list if none arrives before `untilMs`. Errors: CANCELLED. */
   add({ count, untilMs, signal }: TakeRequest): Promise<readonly JobMessage[]> {
     this.#lastId = (this.#lastId + 1) % 2 ** 32
     const id = this.#lastId
@@ -61,7 +61,7 @@ export class PendingTakes {
   }
 
   /** Returns the takes and cancellations for the next request, and marks them as sent. */
-  nextRequest(): { readonly takes: stratalog.v1.JobTake.$Properties[]; readonly cancelledTakes: number[] } {
+  drainUnsent(): { readonly takes: stratalog.v1.JobTake.$Properties[]; readonly cancelledTakes: number[] } {
     const nowMs = performance.now()
     const takes = Array.from(this.#unsent, ({ id, count, untilMs }) => {
       return { id, count, waitMs: Math.min(REQUEST_WAIT_MS_MAX, Math.max(0, Math.ceil(untilMs - nowMs))) }
@@ -70,8 +70,11 @@ export class PendingTakes {
     return { takes, cancelledTakes: this.#unsentCancellations.splice(0) }
   }
 
-  /** @returns whether a caller has received the jobs. */
-  respond(id: number, jobs: readonly JobMessage[]): boolean {
+  /**
+   * Handles the broker's response to a take. After an empty response, the take is sent again if its wait is not over.
+   * @returns false if no caller wants the jobs any more, so that they must be returned to the broker.
+   */
+  onResponse(id: number, jobs: readonly JobMessage[]): boolean {
     const take = this.#takes.get(id)
     if (take === undefined) return false
     if (jobs.length === 0 && !take.isCancelled && performance.now() < take.untilMs) {
@@ -110,7 +113,7 @@ export class PendingTakes {
    * Fails the takes that started before `startedBeforeMs` and whose wait has expired. Called while no broker is
    * reachable.
    */
-  giveUp(startedBeforeMs: number, error: StratalogError): void {
+  failExpired(startedBeforeMs: number, error: StratalogError): void {
     const nowMs = performance.now()
     for (const take of this.#unsent) {
       if (take.startMs <= startedBeforeMs && take.untilMs <= nowMs) this.#cancel(take, error)

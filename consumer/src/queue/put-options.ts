@@ -47,7 +47,7 @@ export interface PutOptions {
   readonly everyMs?: number
   /** Enqueues the job repeatedly: minute, hour, day of the month, month, day of the week, as in `0 8 * * 1-5`. */
   readonly cron?: string
-  /** For `cron`, as in `Europe/Berlin`; default UTC. */
+  /** The time zone of `cron`, as in `Europe/Berlin`; default UTC. */
   readonly timeZone?: string
   /**
    * An id of 1..255 characters, which handlers see as `job.putId`. A job is dropped if another job with the same id was
@@ -81,18 +81,18 @@ export interface ResolvedPutOptions {
 /** The options of a job that the queue's coordinator enqueues. */
 export interface JobTiming {
   readonly delayMs: number
-  /** ms since 1970; 0 = after the delay. */
+  /** When to enqueue the job, in ms since 1970; 0 = after `delayMs`. */
   readonly atMs: number
   readonly everyMs: number
   readonly cron: string
   readonly timeZone: string
-  /** Empty = none was given. */
+  /** The `id` option; empty if none was given. */
   readonly id: string
-  /** Whether it is dropped if a job with its id was enqueued recently. */
+  /** Whether the job is dropped if a job with its id was enqueued recently. */
   readonly unlessPut: boolean
 }
 
-const PUT: OptionNames<PutOptions> = {
+const PUT_OPTION_NAMES: OptionNames<PutOptions> = {
   key: true,
   priority: true,
   headers: true,
@@ -108,18 +108,18 @@ const PUT: OptionNames<PutOptions> = {
   timeoutMs: true,
   signal: true,
 }
-const BACKOFF: OptionNames<JobBackoff> = { delayMs: true, maxDelayMs: true }
+const BACKOFF_OPTION_NAMES: OptionNames<JobBackoff> = { delayMs: true, maxDelayMs: true }
 const DURATION_MS: NumberRange = { default: 0, min: 0, max: 10 ** 14 }
 const EVERY_MS: NumberRange = { default: 0, min: 1000, max: 10 ** 14 }
 const AT_MS_MAX = 10 ** 14
 const ATTEMPTS: NumberRange = { default: 0, min: 1, max: 1000 }
 const BACKOFF_MS: NumberRange = { default: 0, min: 0, max: 86_400_000 }
-const BACKOFF_MAX_MS = 60_000
+const DEFAULT_MAX_DELAY_MS = 60_000
 const TIMEOUT_MS: NumberRange = { default: 0, min: 0, max: Number.MAX_SAFE_INTEGER }
 
 /** Errors: INVALID_CONFIG. */
 export function resolvePutOptions(options: PutOptions, jobCount: number): ResolvedPutOptions {
-  checkOptions('put', options, PUT)
+  checkOptions('put', options, PUT_OPTION_NAMES)
   const { key = null, priority, attempts, backoff, timeoutMs } = options
   if (!isBytes(key)) throw invalidValue('key', key, 'a string')
   if (priority !== undefined && !PRIORITIES.includes(priority)) {
@@ -150,11 +150,11 @@ function allHeaders({ headers, ttlMs, attempts, backoff }: PutOptions): JobHeade
 
 function backoffHeaders(backoff: JobBackoff): JobHeaders {
   if (typeof backoff !== 'object' || backoff === null) throw invalidValue('backoff', backoff, '{ delayMs, maxDelayMs }')
-  checkOptions('backoff', backoff, BACKOFF)
+  checkOptions('backoff', backoff, BACKOFF_OPTION_NAMES)
   if (backoff.delayMs === undefined)
     throw invalidValue('backoff.delayMs', undefined, `an integer of 0..${BACKOFF_MS.max}`)
   const delayMs = checkedInteger('backoff.delayMs', backoff.delayMs, BACKOFF_MS)
-  const range = { default: Math.max(delayMs, BACKOFF_MAX_MS), min: delayMs, max: BACKOFF_MS.max }
+  const range = { default: Math.max(delayMs, DEFAULT_MAX_DELAY_MS), min: delayMs, max: BACKOFF_MS.max }
   const maxDelayMs = checkedInteger('backoff.maxDelayMs', backoff.maxDelayMs, range)
   return { [JOB_HEADERS.backoffMs]: String(delayMs), [JOB_HEADERS.backoffMaxMs]: String(maxDelayMs) }
 }

@@ -29,7 +29,7 @@ export interface QueueStats {
 }
 
 export interface ListJobsOptions extends QueueCallOptions {
-  /** Default: any. */
+  /** Lists only the jobs in this state. Default: all states. */
   readonly state?: JobState | undefined
 }
 
@@ -38,11 +38,11 @@ interface Page<Item> {
   readonly nextPageToken: string
 }
 
-const LIST_JOBS: OptionNames<ListJobsOptions> = { state: true, signal: true }
-/** 0 = the broker's default. */
+const LIST_JOBS_OPTION_NAMES: OptionNames<ListJobsOptions> = { state: true, signal: true }
+/** The range of `peek`'s count; 0 selects the broker's default. */
 const PEEK_COUNT: NumberRange = { default: 10, min: 0, max: 1000 }
 const JOIN_POLL_MS = { first: 20, max: 1000 }
-const EMPTY = { ready: 0, taken: 0, delayed: 0, scheduled: 0, oldestAt: null, waitingWorkers: 0 }
+const EMPTY_STATS = { ready: 0, taken: 0, delayed: 0, scheduled: 0, oldestAt: null, waitingWorkers: 0 }
 
 export class QueueBacklog<T> {
   readonly #calls: QueueCalls
@@ -55,7 +55,7 @@ export class QueueBacklog<T> {
     this.#decoder = new JobDecoder(queue, serde)
   }
 
-  /** Null if the queue does not exist. */
+  /** Returns the broker's description of the queue; null if the queue does not exist. */
   describe(signal: AbortSignal | undefined): Promise<stratalog.v1.DescribeQueueResponse | null> {
     return this.#calls.callIfExists(QueuesService.describeQueue, this.#target, signal)
   }
@@ -68,7 +68,7 @@ export class QueueBacklog<T> {
     const signal = signalOf('stats', options)
     const description = await this.describe(signal)
     if (description === null) await onMissing?.(signal)
-    if (description === null) return { ...EMPTY, dead: this.#target.queue.endsWith(DEAD_SUFFIX) ? null : 0 }
+    if (description === null) return { ...EMPTY_STATS, dead: this.#target.queue.endsWith(DEAD_SUFFIX) ? null : 0 }
     const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers } = description
     return {
       ready,
@@ -84,23 +84,23 @@ export class QueueBacklog<T> {
   async peek(count: number | undefined, options: QueueCallOptions): Promise<PeekedJob<T>[]> {
     const request = { ...this.#target, count: checkedInteger('count', count, PEEK_COUNT) }
     const response = await this.#calls.callIfExists(QueuesService.peekJobs, request, signalOf('peek', options))
-    return response?.jobs.map((message) => this.#decoder.peeked(message)) ?? []
+    return response?.jobs.map((message) => this.#decoder.toPeekedJob(message)) ?? []
   }
 
   async join(options: QueueCallOptions): Promise<void> {
-    const given = signalOf('join', options)
+    const callerSignal = signalOf('join', options)
     this.#calls.checkOpen()
-    await this.#calls.abortable(given, async (signal) => {
+    await this.#calls.abortable(callerSignal, async (signal) => {
       let partitions = (await this.describe(signal))?.partitions ?? []
-      const ends = partitions.map(({ endOffset }) => endOffset ?? 0)
+      const initialEndOffsets = partitions.map(({ endOffset }) => endOffset ?? 0)
       // Also compare with the current end offset, which is lower than the initial one if the queue was re-created.
-      const isOpen = (
+      const hasUnfinishedJobs = (
         { firstOpenOffset, endOffset }: stratalog.v1.QueuePartition.$Properties,
         index: number,
-      ): boolean => (firstOpenOffset ?? 0) < Math.min(ends[index] ?? 0, endOffset ?? 0)
+      ): boolean => (firstOpenOffset ?? 0) < Math.min(initialEndOffsets[index] ?? 0, endOffset ?? 0)
       for (
         let pauseMs = JOIN_POLL_MS.first;
-        partitions.some(isOpen);
+        partitions.some(hasUnfinishedJobs);
         pauseMs = Math.min(JOIN_POLL_MS.max, 2 * pauseMs)
       ) {
         await delay(pauseMs, signal)
@@ -110,7 +110,7 @@ export class QueueBacklog<T> {
   }
 
   async *jobs(options: ListJobsOptions): AsyncGenerator<JobInfo<T>> {
-    checkOptions('jobs', options, LIST_JOBS)
+    checkOptions('jobs', options, LIST_JOBS_OPTION_NAMES)
     const { state: name } = options
     if (name !== undefined && !Object.hasOwn(JOB_STATES, name)) {
       throw invalidValue('state', name, "'ready', 'taken' or 'delayed'")
@@ -120,7 +120,7 @@ export class QueueBacklog<T> {
     const statuses = this.#paginate((pageToken) =>
       this.#calls.callIfExists(QueueAdminService.listJobs, { ...this.#target, state, pageToken }, signal),
     )
-    for await (const status of statuses) yield this.#decoder.info(status)
+    for await (const status of statuses) yield this.#decoder.toJobInfo(status)
   }
 
   async *scheduled(kind: 'schedules' | 'delayedJobs', options: QueueCallOptions): AsyncGenerator<ScheduledJob<T>> {
@@ -129,14 +129,14 @@ export class QueueBacklog<T> {
     const statuses = this.#paginate((pageToken) =>
       this.#calls.callIfExists(QueueAdminService.listDelayedJobs, { ...request, pageToken }, signal),
     )
-    for await (const status of statuses) yield this.#decoder.scheduled(status)
+    for await (const status of statuses) yield this.#decoder.toScheduledJob(status)
   }
 
   async getJob(id: string, options: QueueCallOptions): Promise<JobInfo<T> | ScheduledJob<T> | null> {
     const request = { ...this.#target, id: checkedId('id', id) }
     const response = await this.#calls.callIfExists(QueueAdminService.getJob, request, signalOf('getJob', options))
-    if (response?.job) return this.#decoder.info(response.job)
-    return response?.delayed ? this.#decoder.scheduled(response.delayed) : null
+    if (response?.job) return this.#decoder.toJobInfo(response.job)
+    return response?.delayed ? this.#decoder.toScheduledJob(response.delayed) : null
   }
 
   async removeJob(id: string, options: QueueCallOptions): Promise<boolean> {

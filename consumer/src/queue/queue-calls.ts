@@ -43,18 +43,18 @@ export class QueueCalls {
     }
   }
 
-  /** Runs `work` with a signal that aborts when either the caller's signal or {@link ended} aborts. */
+  /** Runs `work` with a signal that aborts when either the caller's signal or {@link closeSignal} aborts. */
   async abortable<Result>(
     signal: AbortSignal | undefined,
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     if (signal === undefined) return await work(this.ended)
     const combined = new AbortController()
-    const stops = [signal, this.ended].map((each) => onAbort(each, (error) => combined.abort(error)))
+    const listenerRemovers = [signal, this.ended].map((each) => onAbort(each, (error) => combined.abort(error)))
     try {
       return await work(combined.signal)
     } finally {
-      for (const stop of stops) stop()
+      for (const stop of listenerRemovers) stop()
     }
   }
 
@@ -64,7 +64,7 @@ export class QueueCalls {
     return this.abortable(signal, (combined) => retrying(requestTimeoutMs, combined, () => attempt(combined)))
   }
 
-  /** As {@link retry}, for one method. */
+  /** Calls an RPC method, with the retries of {@link retry}. */
   call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     request: RequestIn,

@@ -52,7 +52,7 @@ export interface ResolvedQueueOptions<T> {
   readonly closeTimeoutMs: number | undefined
 }
 
-const QUEUE: OptionNames<QueueOptions<unknown>> = {
+const QUEUE_OPTION_NAMES: OptionNames<QueueOptions<unknown>> = {
   group: true,
   lockMs: true,
   serde: true,
@@ -63,7 +63,7 @@ const QUEUE: OptionNames<QueueOptions<unknown>> = {
   bindings: 'list',
   closeTimeoutMs: true,
 }
-const TAKE: OptionNames<TakeOptions> = { count: true, waitMs: true, signal: true }
+const TAKE_OPTION_NAMES: OptionNames<TakeOptions> = { count: true, waitMs: true, signal: true }
 const LOCK_MS: NumberRange = { default: 30_000, min: 1000, max: 12 * 3_600_000 }
 const PARTITIONS: NumberRange = { default: 0, min: 1, max: 10_000 }
 const COUNT: NumberRange = { default: 1, min: 1, max: 1000 }
@@ -71,7 +71,7 @@ const WAIT_MS: NumberRange = { default: Number.MAX_SAFE_INTEGER, min: 0, max: Nu
 
 /** Errors: INVALID_CONFIG naming the option, its value and what is allowed. */
 export function resolveQueueOptions<T>(name: string, options: QueueOptions<T>): ResolvedQueueOptions<T> {
-  checkOptions('createQueue', options, QUEUE)
+  checkOptions('createQueue', options, QUEUE_OPTION_NAMES)
   checkedName('name', name)
   const { order } = options
   if (order !== undefined && order !== 'put' && order !== 'key') throw invalidValue('order', order, "'put' or 'key'")
@@ -91,7 +91,7 @@ export function resolveQueueOptions<T>(name: string, options: QueueOptions<T>): 
 
 /** Errors: INVALID_CONFIG. */
 export function resolveTakeOptions(options: TakeOptions): { readonly count: number; readonly waitMs: number } {
-  checkOptions('take', options, TAKE)
+  checkOptions('take', options, TAKE_OPTION_NAMES)
   checkedSignal(options.signal)
   return {
     count: checkedInteger('count', options.count, COUNT),

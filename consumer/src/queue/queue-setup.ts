@@ -18,7 +18,7 @@ export interface SetupRequest {
   /** `required` requests priorities for an existing queue too; `preferred` only for a new one. */
   readonly priorities?: 'required' | 'preferred' | undefined
   /** Whether to query the broker even if the queue is known to exist. */
-  readonly isFresh?: boolean
+  readonly forceRefresh?: boolean
 }
 
 interface Waiter {
@@ -27,10 +27,12 @@ interface Waiter {
   readonly settle: (error: StratalogError | null) => void
 }
 
-const FEATURE_LEVEL = 3
+/** The feature level that the newer queue features, such as pausing and job progress, require. */
+const REQUIRED_FEATURE_LEVEL = 3
 /** A queue that is in use notices new partitions and settings after about this time. */
 const REFRESH_INTERVAL_MS = 1000
-const IDLE_MS = 4000
+/** Once a refresh is overdue by this long, a put with a high or low priority first queries the queue's settings. */
+const REFRESH_OVERDUE_MS_MAX = 4000
 const READY = Promise.resolve()
 
 export class QueueSetup {
@@ -52,7 +54,7 @@ export class QueueSetup {
 
   /** Whether the setup was done for the topic that currently has this name in the client's metadata. */
   get isCurrent(): boolean {
-    const topic = this.#known()
+    const topic = this.#cachedTopic()
     if (topic === this.#topic) return true
     if (topic === undefined || !this.#topic?.topicId.equals(topic.topicId)) return false
     this.#topic = topic
@@ -60,19 +62,19 @@ export class QueueSetup {
   }
 
   get hasPriorities(): boolean {
-    return this.#known()?.configs['queue.priorities'] === 'yes'
+    return this.#cachedTopic()?.configs['queue.priorities'] === 'yes'
   }
 
   get isByKey(): boolean {
-    return this.#known()?.configs['queue.order'] === 'key'
+    return this.#cachedTopic()?.configs['queue.order'] === 'key'
   }
 
   /** Whether the cluster was at feature level 3 when it was last queried. */
-  get hasFeatures(): boolean {
-    return this.#featureLevel >= FEATURE_LEVEL
+  get hasRequiredFeatureLevel(): boolean {
+    return this.#featureLevel >= REQUIRED_FEATURE_LEVEL
   }
 
-  /** Resolves when the queue exists. Errors: CANCELLED, CLIENT_CLOSED; those of CreateQueue. */
+  /** Resolves when the queue exists. Errors: CANCELLED, CLIENT_CLOSED; any error of the CreateQueue RPC. */
   ensure(request: SetupRequest): Promise<void> {
     const { signal, retryTimeoutMs = this.#calls.client.options.requestTimeoutMs } = request
     if (signal?.aborted) return Promise.reject(abortError(signal))
@@ -97,48 +99,54 @@ export class QueueSetup {
   /** As {@link ensure}, but does nothing for a user that may not create the queue. */
   async createIfAllowed(signal: AbortSignal | undefined): Promise<void> {
     try {
-      await this.ensure({ signal, isFresh: true })
+      await this.ensure({ signal, forceRefresh: true })
     } catch (error) {
       if (!isStratalogError(error, 'TOPIC_AUTHORIZATION_FAILED')) throw error
     }
   }
 
-  /** Errors: INVALID_REQUEST naming the feature, unless the cluster is at feature level 3; those of {@link ensure}. */
+  /**
+   * Checks that the cluster is at feature level 3, and queries the broker again if the last known level was lower.
+   * Errors: INVALID_REQUEST naming the feature; any error of {@link ensure}.
+   */
   async requireFeature(feature: string, signal: AbortSignal | undefined): Promise<void> {
-    await this.ensure({ signal, isFresh: !this.hasFeatures })
+    await this.ensure({ signal, forceRefresh: !this.hasRequiredFeatureLevel })
     this.assertFeature(feature)
   }
 
   /** Errors: INVALID_REQUEST. */
   assertFeature(feature: string): void {
-    if (this.hasFeatures) return
+    if (this.hasRequiredFeatureLevel) return
     const actual = this.#featureLevel === 0 ? 'has brokers of an earlier release' : `is at level ${this.#featureLevel}`
     throw new StratalogError(
       'INVALID_REQUEST',
-      `${feature} requires feature level ${FEATURE_LEVEL}; the cluster ${actual}`,
+      `${feature} requires feature level ${REQUIRED_FEATURE_LEVEL}; the cluster ${actual}`,
       {
         hint: 'Upgrade all brokers to release 0.3.0 or later, then run `stratalog cluster upgrade`.',
       },
     )
   }
 
-  /** Queries the topic without creating it; null if it does not exist. Errors: those of the metadata. */
+  /** Queries the topic without creating it; null if it does not exist. Errors: any error of the metadata request. */
   async lookUp(signal: AbortSignal): Promise<TopicMetadata | null> {
     const { metadata } = this.#calls.client
     await metadata.refresh([this.#name], { signal })
     const error = metadata.peekError(this.#name)
     if (error !== null && !isQueueMissing(error)) throw error
-    return this.#known() ?? null
+    return this.#cachedTopic() ?? null
   }
 
-  #known(): TopicMetadata | undefined {
+  #cachedTopic(): TopicMetadata | undefined {
     return this.#calls.client.metadata.peek(this.#name)
   }
 
-  #isSatisfied({ isFresh, priorities }: SetupRequest): boolean {
-    if (isFresh) return false
+  #isSatisfied({ forceRefresh, priorities }: SetupRequest): boolean {
+    if (forceRefresh) return false
     // The placement of a job with a priority depends on settings, which may have changed while this object was idle.
-    if (priorities === 'required' && (!this.hasPriorities || performance.now() > this.#nextRefreshMs + IDLE_MS))
+    if (
+      priorities === 'required' &&
+      (!this.hasPriorities || performance.now() > this.#nextRefreshMs + REFRESH_OVERDUE_MS_MAX)
+    )
       return false
     return this.isCurrent
   }
@@ -151,7 +159,7 @@ export class QueueSetup {
     this.#calls.client.metadata.refresh([this.#name]).catch(() => undefined)
   }
 
-  /** Never rejects. */
+  /** Makes setup attempts, with backoff, until no waiter is left. Never rejects. */
   async #run(): Promise<void> {
     this.#isRunning = true
     for (let failureCount = 0; this.#waiters.size > 0; ) {

@@ -16,7 +16,8 @@ export class QueueWorkers<T> {
   readonly #queue: string
   readonly #options: ResolvedQueueOptions<T>
   readonly #runners = new Set<JobRunner<T>>()
-  #taker: JobOrigin<T> | null = null
+  /** The stream that all calls of `take` share, with the context of its jobs; null while none is open. */
+  #takeOrigin: JobOrigin<T> | null = null
   #isStopped = false
 
   constructor(calls: QueueCalls, setup: QueueSetup, queue: string, options: ResolvedQueueOptions<T>) {
@@ -42,19 +43,19 @@ export class QueueWorkers<T> {
     if (this.#isStopped) throw queueClosed()
     await this.#setup.ensure({ signal, retryTimeoutMs: Math.max(waitMs, this.#calls.client.options.requestTimeoutMs) })
     if (this.#isStopped) throw queueClosed()
-    this.#taker ??= this.#openStream(false, {
+    this.#takeOrigin ??= this.#openStream(false, {
       exclusive: false,
       onJobs: () => undefined,
       onEnded: () => {
-        this.#taker = null
+        this.#takeOrigin = null
       },
     })
-    const origin = this.#taker
+    const origin = this.#takeOrigin
     return (await origin.stream.take({ count, untilMs, signal })).map((message) => new Job(origin, message))
   }
 
-  async run(given: AnyWorkOptions<T>): Promise<void> {
-    const options = resolveWorkOptions(given)
+  async run(rawOptions: AnyWorkOptions<T>): Promise<void> {
+    const options = resolveWorkOptions(rawOptions)
     if (this.#isStopped) throw queueClosed()
     const { client } = this.#calls
     const { exclusive, transactions } = options
@@ -65,7 +66,8 @@ export class QueueWorkers<T> {
       scope: this,
       probe: (signal) => this.probe(signal),
       closeTimeoutMs: this.#options.closeTimeoutMs ?? client.options.closeTimeoutMs,
-      createQueue: (signal) => this.#setup.ensure({ signal, retryTimeoutMs: Number.POSITIVE_INFINITY, isFresh: true }),
+      createQueue: (signal) =>
+        this.#setup.ensure({ signal, retryTimeoutMs: Number.POSITIVE_INFINITY, forceRefresh: true }),
       openStream: (handlers) => this.#openStream(transactions !== undefined, { ...handlers, exclusive }),
     })
     this.#runners.add(runner)
@@ -79,7 +81,7 @@ export class QueueWorkers<T> {
   /** Takes no more jobs. Resolves when all handlers have finished and their results are stored. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    this.#taker?.stream.stop()
+    this.#takeOrigin?.stream.stop()
     await Promise.all(Array.from(this.#runners, (runner) => runner.stop()))
   }
 
@@ -88,7 +90,7 @@ export class QueueWorkers<T> {
    * {@link stop}.
    */
   async drained(): Promise<void> {
-    await this.#taker?.stream.drained()
+    await this.#takeOrigin?.stream.drained()
   }
 
   /**
@@ -97,14 +99,15 @@ export class QueueWorkers<T> {
    */
   probe(signal: AbortSignal): Promise<unknown> {
     const { client } = this.#calls
-    if (this.isRunning || this.#taker !== null) return client.groups.findCoordinator(this.#options.group, { signal })
+    if (this.isRunning || this.#takeOrigin !== null)
+      return client.groups.findCoordinator(this.#options.group, { signal })
     return client.call(MetadataService.describeTopics, { topics: [this.#queue] }, { signal })
   }
 
   /** Ends all workers immediately. The jobs that they still hold are redelivered. */
   abort(): void {
     for (const runner of this.#runners) runner.abort()
-    this.#taker?.stream.close()
+    this.#takeOrigin?.stream.close()
   }
 
   #openStream(
@@ -119,7 +122,7 @@ export class QueueWorkers<T> {
       serde,
       isTransactional,
       stream: new WorkStream({ ...options, client: this.#calls.client, queue, group, lockMs, prepare }),
-      checkFeature: (feature) => (this.#setup.hasFeatures ? null : this.#requireFeature(feature)),
+      checkFeature: (feature) => (this.#setup.hasRequiredFeatureLevel ? null : this.#requireFeature(feature)),
     }
   }
 

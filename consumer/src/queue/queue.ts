@@ -92,8 +92,8 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
 
   /**
    * Puts a job. Resolves with its id when a majority of the replicas has it on disk.
-   * Errors: QUEUE_FULL, after which the job is not enqueued; those of Producer.send, such as DELIVERY_TIMED_OUT, after
-   * which the job may have been enqueued.
+   * Errors: QUEUE_FULL, after which the job is not enqueued; any error of Producer.send, such as DELIVERY_TIMED_OUT,
+   * after which the job may have been enqueued.
    */
   async put(value: T, options?: PutOptions): Promise<string> {
     try {
@@ -194,7 +194,8 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   /**
-   * @param id `job.id`, or what `put` returned.
+   * Looks up an unfinished job, a delayed job or a schedule.
+   * @param id `job.id`, or the id that `put` returned.
    * @returns null if the job is finished or unknown.
    */
   getJob(id: string, options: QueueCallOptions = {}): Promise<JobInfo<T> | ScheduledJob<T> | null> {
@@ -253,9 +254,9 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   /**
-   * Stops taking jobs and returns the prefetched ones. Then waits for running handlers, their results, and calls in
-   * flight. Handlers may still put jobs meanwhile; later calls fail with CLIENT_CLOSED. When called from a handler or
-   * `onError`, it resolves immediately, and the queue closes afterwards.
+   * Stops taking jobs and returns the prefetched jobs to the broker. Then waits for running handlers, their results,
+   * and calls in flight. Handlers may still put jobs meanwhile; later calls fail with CLIENT_CLOSED. When called from a
+   * handler or `onError`, it resolves immediately, and the queue closes afterwards.
    *
    * @param options the timeout; a later call may shorten it. Default: 30 s while the cluster responds, 3 s while it
    * does not. At the timeout, the signals of unfinished jobs abort, those jobs are redelivered, and `run` resolves

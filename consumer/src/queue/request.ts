@@ -24,7 +24,7 @@ interface RequestLimits {
   readonly signal: AbortSignal | undefined
 }
 
-const REQUEST: OptionNames<RequestOptions> = {
+const REQUEST_OPTION_NAMES: OptionNames<RequestOptions> = {
   key: true,
   headers: true,
   ttlMs: true,
@@ -38,16 +38,16 @@ const TIMEOUT_MS: NumberRange = { default: 30_000, min: 1, max: 3_600_000 }
 const TIMEOUT_GRACE_MS = 2000
 /** How long a worker retries its response while brokers fail. */
 const RESPONSE_RETRY_MS = 10_000
-/** The limit of Queues.AnswerJob. */
+/** The largest response that the Queues.AnswerJob RPC accepts. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
-const RESPONSES = jsonSerde<unknown>()
+const RESPONSE_SERDE = jsonSerde<unknown>()
 
 /** Errors: INVALID_CONFIG. */
 export function resolveRequestOptions(options: RequestOptions): {
   readonly put: ResolvedPutOptions
   readonly timeoutMs: number
 } {
-  checkOptions('request', options, REQUEST)
+  checkOptions('request', options, REQUEST_OPTION_NAMES)
   const { timeoutMs, ...put } = options
   return { put: resolvePutOptions(put, 1), timeoutMs: checkedInteger('timeoutMs', timeoutMs, TIMEOUT_MS) }
 }
@@ -73,7 +73,7 @@ export async function requestJob(client: Client, record: JobRecord, limits: Requ
     )
   }
   const { value } = await retrying(deadlineMs - performance.now(), signal, send, isUnsent)
-  return value ? RESPONSES.deserialize(Buffer.from(value), queue) : undefined
+  return value ? RESPONSE_SERDE.deserialize(Buffer.from(value), queue) : undefined
 }
 
 /**
@@ -96,7 +96,7 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
 function contentOf(result: unknown, queue: string): { readonly value?: Uint8Array; readonly failure?: string } {
   if (result === undefined) return {}
   try {
-    const value = bytesOf(RESPONSES.serialize(result, queue)) ?? Buffer.from('null')
+    const value = bytesOf(RESPONSE_SERDE.serialize(result, queue)) ?? Buffer.from('null')
     if (value.length <= RESPONSE_BYTES_MAX) return { value }
     return {
       failure: `the job is done, but its response has ${value.length} bytes; the limit is ${RESPONSE_BYTES_MAX}`,

@@ -23,6 +23,7 @@ export interface WorkConnectionOptions {
   /** Called when a stream has opened. Must write the first request. */
   readonly onOpen: (topicId: string) => void
   readonly onResponse: (response: stratalog.v1.WorkResponse) => void
+  /** Called when an open stream has ended. */
   readonly onLost: () => void
   /** Called if the queue did not exist at `checkedMs`, a `performance.now()` value. */
   readonly onMissing: (checkedMs: number) => void
@@ -32,7 +33,7 @@ export interface WorkConnectionOptions {
   readonly onFailed: (error: StratalogError) => void
 }
 
-const CHECK_INTERVAL_MS = 1000
+const COORDINATOR_CHECK_INTERVAL_MS = 1000
 
 export class WorkConnection {
   readonly #options: WorkConnectionOptions
@@ -51,14 +52,14 @@ export class WorkConnection {
     return this.#stream !== null
   }
 
-  /** Starts connecting unless that is in progress. */
+  /** Starts connecting, unless the connection is already open, opening or closed. */
   open(): void {
     if (this.#isConnecting || this.#stream !== null || this.#closing.signal.aborted) return
     this.#isConnecting = true
     this.#connect().then(
       () => {
         this.#isConnecting = false
-        this.#reopen()
+        this.#reopenIfNeeded()
       },
       (error: unknown) => {
         this.#isConnecting = false
@@ -67,7 +68,7 @@ export class WorkConnection {
     )
   }
 
-  /** Does nothing while no stream is open. */
+  /** Sends a request, or drops it if no stream is open. */
   write(request: WorkRequest, bytes: number): void {
     this.#stream?.write(request, bytes)
   }
@@ -95,16 +96,16 @@ export class WorkConnection {
     }
     this.#stream = client.openStream(QueuesService.work, broker, 'fetch', {
       onMessage: (response) => {
-        this.#recovered()
+        this.#resetFailures()
         this.#options.onResponse(response)
       },
       onEnd: (error) => this.#onEnd(error ?? new StratalogError('NETWORK_EXCEPTION', 'the broker ended the stream')),
     })
-    this.#timer = setInterval(() => void this.#checkCoordinator(broker), CHECK_INTERVAL_MS).unref()
+    this.#timer = setInterval(() => void this.#checkCoordinator(broker), COORDINATOR_CHECK_INTERVAL_MS).unref()
     onOpen(topicId)
   }
 
-  #recovered(): void {
+  #resetFailures(): void {
     this.#failureCount = 0
     this.#outageSinceMs = null
   }
@@ -128,10 +129,10 @@ export class WorkConnection {
     this.#failureCount++
     this.#outageSinceMs ??= performance.now()
     this.#options.onOutage(error, this.#outageSinceMs)
-    this.#reopen()
+    this.#reopenIfNeeded()
   }
 
-  #reopen(): void {
+  #reopenIfNeeded(): void {
     if (this.#options.isNeeded()) this.open()
     else this.#outageSinceMs = null
   }
@@ -142,12 +143,18 @@ export class WorkConnection {
     const stream = this.#stream
     if (client.silentMs(broker) < DOUBT_SILENCE_MS) {
       // Treat a live connection as recovered, because an idle worker may receive no response for a long time.
-      this.#recovered()
+      this.#resetFailures()
       return
     }
-    const holder = await client.groups.findCoordinator(group, { signal: this.#closing.signal }).catch(() => broker)
-    const isOther = formatAddress(holder) !== formatAddress(broker)
-    if (!isOther || stream === null || this.#stream !== stream || client.silentMs(broker) < DOUBT_SILENCE_MS) return
+    const coordinator = await client.groups.findCoordinator(group, { signal: this.#closing.signal }).catch(() => broker)
+    const hasCoordinatorMoved = formatAddress(coordinator) !== formatAddress(broker)
+    if (
+      !hasCoordinatorMoved ||
+      stream === null ||
+      this.#stream !== stream ||
+      client.silentMs(broker) < DOUBT_SILENCE_MS
+    )
+      return
     stream.close()
     this.#onEnd(new StratalogError('NETWORK_EXCEPTION', `broker ${formatAddress(broker)} is silent`))
   }

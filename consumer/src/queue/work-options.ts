@@ -70,7 +70,7 @@ export interface ResolvedWorkOptions<T> {
   readonly signal: AbortSignal | undefined
 }
 
-const WORK: OptionNames<WorkOptions<unknown>> = {
+const WORK_OPTION_NAMES: OptionNames<WorkOptions<unknown>> = {
   handler: true,
   transactions: true,
   concurrency: true,
@@ -84,7 +84,7 @@ const TIMEOUT_MS: NumberRange = { default: 0, min: 1, max: 2 ** 31 - 1 }
 
 /** Errors: INVALID_CONFIG. */
 export function resolveWorkOptions<T>(options: AnyWorkOptions<T>): ResolvedWorkOptions<T> {
-  checkOptions('run', options, WORK)
+  checkOptions('run', options, WORK_OPTION_NAMES)
   const { handler, transactions, onError = 'retry' } = options
   if (typeof handler !== 'function') throw invalidValue('handler', handler, 'a function')
   if (transactions !== undefined) checkTransactions(transactions)

@@ -2,7 +2,7 @@
  * A worker's side of the Work protocol: requests jobs, reports their results and renews their locks.
  *
  * ```
- *  want, take, settle ─► batched for one turn of the event loop ─► connection ─► jobs, confirmations
+ *  want, take, report ─► batched for one turn of the event loop ─► connection ─► jobs, confirmations
  *                              ▲                                        │
  *                              └───── all that is unconfirmed ◄── lost ─┘
  * ```
@@ -21,16 +21,17 @@ export interface WorkStreamOptions extends Pick<WorkConnectionOptions, 'client' 
   readonly queue: string
   readonly lockMs: number
   readonly exclusive: boolean
-  /** Jobs that were requested with {@link WorkStream.want}. */
+  /** Receives the jobs that were requested with {@link WorkStream.want}. */
   readonly onJobs: (jobs: readonly JobMessage[]) => void
   /** Called when the stream is closed or has failed permanently. */
   readonly onEnded: (error: StratalogError) => void
 }
 
+/** The estimated size of a request, and of each result or take in it. */
 const ITEM_BYTES = 100
 /** Maximum requests with results in flight: one that the broker is storing, and the next. */
 const REQUESTS_IN_FLIGHT_MAX = 2
-const NONE = { now: 0, ahead: 0 }
+const ZERO_COUNTS = { now: 0, ahead: 0 }
 
 export class WorkStream {
   readonly #options: WorkStreamOptions
@@ -39,13 +40,13 @@ export class WorkStream {
   readonly #results = new PendingResults()
   readonly #takes = new PendingTakes(() => this.#flushSoon())
   readonly #changed = new ChangeSignal()
-  /** Jobs that were requested and have not arrived: to start now, and to prefetch. */
+  /** The numbers of jobs that were requested and have not arrived: `now` to start immediately, `ahead` to prefetch. */
   readonly #wanted = { now: 0, ahead: 0 }
   /** The part of `#wanted` that has not been sent to the broker yet. */
   readonly #unsentWanted = { now: 0, ahead: 0 }
   #topicId: string | null = null
-  #isFlushDue = false
-  /** Set after {@link stop} while jobs may still be in flight. */
+  #isFlushScheduled = false
+  /** Set from {@link stop} until the broker responds with `idle`. Until then, jobs may still arrive. */
   #awaitsIdle = false
   #failure: StratalogError | null = null
 
@@ -67,7 +68,7 @@ export class WorkStream {
       },
       onOutage: (error, sinceMs) => {
         const startedBeforeMs = performance.now() - client.options.requestTimeoutMs
-        if (sinceMs <= startedBeforeMs) this.#takes.giveUp(startedBeforeMs, error)
+        if (sinceMs <= startedBeforeMs) this.#takes.failExpired(startedBeforeMs, error)
       },
       onFailed: (error) => this.#end(error),
     })
@@ -82,11 +83,12 @@ export class WorkStream {
     return this.#topicId
   }
 
-  /** Jobs that were requested and have not arrived. */
+  /** The number of jobs that were requested to start immediately and have not arrived. */
   get wantCount(): number {
     return this.#wanted.now
   }
 
+  /** The number of jobs that were requested for prefetching and have not arrived. */
   get wantAheadCount(): number {
     return this.#wanted.ahead
   }
@@ -121,21 +123,21 @@ export class WorkStream {
     return this.#failure === null ? this.#takes.add(request) : Promise.reject(this.#failure)
   }
 
-  /** Resolves when the outcome is committed. Errors: LOCK_LOST; CLIENT_CLOSED. */
+  /** Reports a job's outcome to the broker, and resolves when it is committed. Errors: LOCK_LOST; CLIENT_CLOSED. */
   settle(delivery: JobDelivery, outcome: JobOutcome): Promise<void> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
     this.#flushSoon()
     return this.#results.add({ ...outcome, delivery })
   }
 
-  /** Returns a job that no handler has seen, without using an attempt. Never rejects: at worst its lock expires. */
+  /** Hands an unstarted job back to the broker, without using an attempt. Never rejects; at worst the lock expires. */
   giveBack({ delivery }: JobMessage): Promise<void> {
     return this.settle(delivery ?? {}, { giveBack: true }).catch(() => undefined)
   }
 
   /** Requests no more jobs, and fails waiting takes with CLIENT_CLOSED. Results are still sent. */
   stop(): void {
-    for (const counts of [this.#wanted, this.#unsentWanted]) Object.assign(counts, NONE)
+    for (const counts of [this.#wanted, this.#unsentWanted]) Object.assign(counts, ZERO_COUNTS)
     this.#takes.cancelAll(queueClosed())
     if (!this.#connection.isOpen) return
     this.#awaitsIdle = true
@@ -153,10 +155,10 @@ export class WorkStream {
   }
 
   #flushSoon(): void {
-    if (this.#isFlushDue) return
-    this.#isFlushDue = true
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     setImmediate(() => {
-      this.#isFlushDue = false
+      this.#isFlushScheduled = false
       this.#flush()
     })
   }
@@ -172,9 +174,9 @@ export class WorkStream {
 
   #send(start: stratalog.v1.WorkStart.$Properties | null): void {
     const { now: want, ahead: wantAhead } = this.#unsentWanted
-    Object.assign(this.#unsentWanted, NONE)
-    const results = this.#results.nextRequest()
-    const { takes, cancelledTakes } = this.#takes.nextRequest()
+    Object.assign(this.#unsentWanted, ZERO_COUNTS)
+    const results = this.#results.takeNextRequest()
+    const { takes, cancelledTakes } = this.#takes.drainUnsent()
     const request = { start, want, wantAhead, results, takes, cancelledTakes }
     this.#connection.write(request, ITEM_BYTES * (1 + results.length + takes.length))
     if (this.#results.unsentCount > 0) this.#flushSoon()
@@ -205,7 +207,7 @@ export class WorkStream {
     }
     if (lost.length > 0) this.#locks.expire(lost)
     for (const { id, jobs: found } of taken) {
-      if (!this.#takes.respond(id ?? 0, found ?? [])) for (const job of found ?? []) void this.giveBack(job)
+      if (!this.#takes.onResponse(id ?? 0, found ?? [])) for (const job of found ?? []) void this.giveBack(job)
     }
     if (jobs.length > 0) {
       this.#wanted.now = Math.max(0, this.#wanted.now - jobs.length + aheadCount)

@@ -3,7 +3,7 @@ import { type ErrorName, StratalogError, type StratalogErrorOptions, type TopicP
 import type { OffsetRange } from './gap.ts'
 import type { ReplaySplit } from './manifest.ts'
 
-/** INVALID_REQUEST for a field of the options, named in the metadata. */
+/** INVALID_REQUEST: an option is invalid. Metadata: `field`, the option's name. */
 export function invalidField(field: string, message: string): StratalogError {
   return new StratalogError('INVALID_REQUEST', message, { metadata: { field } })
 }
@@ -24,10 +24,10 @@ export function partitionError(
 export function rangeDeleted(split: ReplaySplit, fromOffset: number, logStartOffset: number): StratalogError {
   const { topic, partition, startOffset, endOffset } = split
   const deletedEnd = Math.min(logStartOffset, endOffset)
-  const left = deletedEnd < endOffset ? `${deletedEnd} to ${endOffset} are left` : 'nothing of it is left'
+  const remainderText = deletedEnd < endOffset ? `${deletedEnd} to ${endOffset} are left` : 'nothing of it is left'
   const message =
     `offsets ${fromOffset} to ${deletedEnd} of ${topic}-${partition} were deleted since the replay was planned ` +
-    `(the log begins at ${logStartOffset}); of the split ${startOffset} to ${endOffset}, ${left}`
+    `(the log begins at ${logStartOffset}); of the split ${startOffset} to ${endOffset}, ${remainderText}`
   return partitionError('OFFSET_OUT_OF_RANGE', split, message, {
     hint: 'Retention or an administrator removed them. Plan again, or read the remaining records with onDeleted "skip".',
     metadata: {
@@ -73,7 +73,7 @@ export function batchCorrupt(
   })
 }
 
-const RANGES_MAX = 5
+const LISTED_RANGES_MAX = 5
 
 /**
  * CORRUPT_MESSAGE: segment files that the directory's checkpoints list are missing. Metadata: `offset`, the first
@@ -87,8 +87,8 @@ export function filesMissing(
   const ranges = partitions.flatMap(({ topic, partition, missing }) =>
     missing.map((range) => `${topic}-${partition} ${range.startOffset} to ${range.endOffset}`),
   )
-  const more = ranges.length > RANGES_MAX ? ` and ${ranges.length - RANGES_MAX} more` : ''
-  const message = `segment files are missing from the directory: offsets of ${ranges.slice(0, RANGES_MAX).join(', ')}${more}`
+  const more = ranges.length > LISTED_RANGES_MAX ? ` and ${ranges.length - LISTED_RANGES_MAX} more` : ''
+  const message = `segment files are missing from the directory: offsets of ${ranges.slice(0, LISTED_RANGES_MAX).join(', ')}${more}`
   const first = partitions[0]!
   return partitionError('CORRUPT_MESSAGE', first, message, {
     hint:
@@ -99,7 +99,11 @@ export function filesMissing(
 }
 
 /** OFFSET_OUT_OF_RANGE: the source ends before the end of the plan. */
-export function endsBefore(topicPartition: TopicPartition, wantedEnd: number, readableEnd: number): StratalogError {
+export function sourceEndsEarly(
+  topicPartition: TopicPartition,
+  wantedEnd: number,
+  readableEnd: number,
+): StratalogError {
   const name = `${topicPartition.topic}-${topicPartition.partition}`
   const message = `${name} was requested up to offset ${wantedEnd}, but its known committed end is ${readableEnd}`
   return partitionError('OFFSET_OUT_OF_RANGE', topicPartition, message, {
@@ -108,7 +112,7 @@ export function endsBefore(topicPartition: TopicPartition, wantedEnd: number, re
   })
 }
 
-const PLAN_AGAIN = 'Plan again, and discard the output of the old plan.'
+const PLAN_AGAIN_HINT = 'Plan again, and discard the output of the old plan.'
 
 /** OFFSET_OUT_OF_RANGE: the batch at the start of a split has another leader epoch than in the plan. */
 export function logRewritten(split: ReplaySplit, foundEpoch: number): StratalogError {
@@ -117,7 +121,7 @@ export function logRewritten(split: ReplaySplit, foundEpoch: number): StratalogE
     `offset ${startOffset} of ${topic}-${partition} was written by the leader of epoch ${foundEpoch}; the plan expects ` +
     `epoch ${leaderEpoch}: the log was truncated and written again, or this is another log`
   const metadata = { reason: 'rewritten', plannedEpoch: String(leaderEpoch), foundEpoch: String(foundEpoch) }
-  return partitionError('OFFSET_OUT_OF_RANGE', split, message, { hint: PLAN_AGAIN, metadata })
+  return partitionError('OFFSET_OUT_OF_RANGE', split, message, { hint: PLAN_AGAIN_HINT, metadata })
 }
 
 /** OFFSET_OUT_OF_RANGE: the log was truncated below the reader's position. */
@@ -125,5 +129,5 @@ export function logTruncated(split: ReplaySplit, position: number, cause: Strata
   const name = `${split.topic}-${split.partition}`
   const message = `${name} was truncated below offset ${position}, up to which it was read: ${cause.message}`
   const metadata = { ...cause.metadata, reason: 'rewritten' }
-  return partitionError('OFFSET_OUT_OF_RANGE', split, message, { cause, hint: PLAN_AGAIN, metadata })
+  return partitionError('OFFSET_OUT_OF_RANGE', split, message, { cause, hint: PLAN_AGAIN_HINT, metadata })
 }

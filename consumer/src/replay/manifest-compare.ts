@@ -24,10 +24,10 @@ export type ManifestDifference =
       readonly first: number
       readonly second: number
     }
-  /** The plans have the same ranges, but other splits. */
+  /** The plans have the same ranges but different splits. `first` and `second` are their numbers of splits. */
   | { readonly kind: 'splits'; readonly first: number; readonly second: number }
 
-/** Differences by topic and partition; none when both plans read the same records in the same splits. */
+/** Lists the differences by topic and partition; empty if both plans read the same records in the same splits. */
 export function compareManifests(first: ReplayManifest, second: ReplayManifest): ManifestDifference[] {
   const differences: ManifestDifference[] = []
   const others = new Map(second.topics.map((topic) => [topic.topic, topic]))
@@ -38,8 +38,8 @@ export function compareManifests(first: ReplayManifest, second: ReplayManifest):
     else differences.push(...compareTopics(topic, other))
   }
   for (const topic of others.keys()) differences.push({ kind: 'topic', topic, in: 'second' })
-  const isSameRead = differences.every(({ kind }) => kind === 'leader-epoch')
-  if (isSameRead && first.id !== second.id) {
+  const hasSameRanges = differences.every(({ kind }) => kind === 'leader-epoch')
+  if (hasSameRanges && first.id !== second.id) {
     differences.push({ kind: 'splits', first: first.splits.length, second: second.splits.length })
   }
   return differences

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { ReplayManifest } from './manifest.ts'
 
-/** 32 hexadecimal digits; see `ReplayManifest.id`. */
+/** Hashes the plan's ranges and splits to 32 hexadecimal digits; see `ReplayManifest.id`. */
 export function manifestId({ topics, splits }: Pick<ReplayManifest, 'topics' | 'splits'>): string {
   const ranges = topics.map(({ topic, topicId, partitions }) => [
     topic,

@@ -28,10 +28,10 @@ export function parseManifest(json: unknown): ReplayManifest {
   if (manifest['version'] !== REPLAY_MANIFEST_VERSION) {
     throw invalidManifest('version', manifest['version'], `${REPLAY_MANIFEST_VERSION}, the one that this release reads`)
   }
-  if (manifest['clusterId'] !== null) textOf(manifest['clusterId'], 'clusterId')
+  if (manifest['clusterId'] !== null) checkString(manifest['clusterId'], 'clusterId')
   integerOf(manifest['createdAtMs'], 'createdAtMs')
-  textOf(manifest['from'], 'from')
-  textOf(manifest['to'], 'to')
+  checkString(manifest['from'], 'from')
+  checkString(manifest['to'], 'to')
   const ranges = new Map<string, { readonly range: ReplayPartition; readonly topicId: string }>()
   for (const [index, topic] of listOf(manifest['topics'], 'topics').entries()) {
     checkTopic(topic, `topics[${index}]`, ranges)
@@ -96,7 +96,7 @@ function checkSplits(
   }
 }
 
-/** Checks one split, as a job on another host receives it. Errors: INVALID_REQUEST naming the field. */
+/** Validates one split, such as one that was sent to another host. Errors: INVALID_REQUEST naming the field. */
 export function parseSplit(json: unknown): ReplaySplit {
   return checkedSplit(json, 'split')
 }
@@ -117,7 +117,7 @@ function checkedSplit(value: unknown, field: string): ReplaySplit {
   for (const [index, host] of listOf(split['hosts'], `${field}.hosts`).entries()) {
     const fields = fieldsOf(host, `${field}.hosts[${index}]`)
     integerOf(fields['brokerId'], `${field}.hosts[${index}].brokerId`, INT32_MAX)
-    textOf(fields['host'], `${field}.hosts[${index}].host`)
+    checkString(fields['host'], `${field}.hosts[${index}].host`)
     integerOf(fields['port'], `${field}.hosts[${index}].port`, 65_535)
   }
   return value as ReplaySplit
@@ -145,7 +145,7 @@ function integerOf(value: unknown, field: string, max = Number.MAX_SAFE_INTEGER)
   throw invalidManifest(field, value, `an integer of 0..${max}`)
 }
 
-function textOf(value: unknown, field: string): void {
+function checkString(value: unknown, field: string): void {
   if (typeof value !== 'string') throw invalidManifest(field, value, 'a string')
 }
 

@@ -20,7 +20,7 @@ export interface ReplayManifest {
    * the same records in the same splits. Hosts, sizes and the planning time do not affect it.
    */
   readonly id: string
-  /** `null` if the source directory does not record it. */
+  /** The source cluster's id; `null` if the source directory does not record it. */
   readonly clusterId: string | null
   /** ms since 1970. */
   readonly createdAtMs: number

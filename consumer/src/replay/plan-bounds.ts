@@ -1,6 +1,6 @@
 /** Resolves the `from` and `to` bounds of a replay to an offset in each partition. */
 import { parseDuration, type TopicPartition } from '@stratalog/proto'
-import { onlyNameOf } from '../positions.ts'
+import { singleKeyOf } from '../positions.ts'
 import { invalidField, partitionError } from './errors.ts'
 import type { ReplayBound } from './plan-options.ts'
 import type { ReplaySource, SourceBounds, SourceCallOptions } from './source.ts'
@@ -11,11 +11,14 @@ export type CheckedBound =
   | { readonly kind: 'timestamp'; readonly timestampMs: number }
   | { readonly kind: 'group'; readonly groupId: string }
 
-/** @param nowMs the time from which `ago` is subtracted. Errors: INVALID_REQUEST naming the field. */
+/**
+ * Validates a bound, and converts `ago` to a timestamp. Errors: INVALID_REQUEST naming the field.
+ * @param nowMs the time from which `ago` is subtracted.
+ */
 export function checkBound(bound: ReplayBound, field: string, nowMs: number): CheckedBound {
   if (bound === 'earliest' || bound === 'latest') return { kind: bound }
   // A bound with more than one property would be ambiguous.
-  if (typeof bound === 'object' && onlyNameOf(bound) !== null) {
+  if (typeof bound === 'object' && singleKeyOf(bound) !== null) {
     if ('offset' in bound) {
       const offset = checkedOffset(bound.offset, `${field}.offset`)
       return { kind: 'offset', offsetOf: () => offset }
@@ -70,8 +73,8 @@ export function checkOrder(from: CheckedBound, to: CheckedBound, topicPartitions
 }
 
 /**
- * Resolves the bound to an offset per partition, in order; null where a group has no committed offset. Errors: those of
- * the source.
+ * Resolves the bound to an offset per partition, in order; null where a group has no committed offset.
+ * Errors: any error of the source.
  */
 export async function resolveBound(
   source: ReplaySource,
@@ -106,7 +109,7 @@ export async function resolveBound(
  * Checks that an offset is within the log. With the policy `clamp`, returns the nearest valid offset instead of
  * failing. Errors: OFFSET_OUT_OF_RANGE.
  */
-export function withinLog(
+export function checkedOffsetInLog(
   field: string,
   topicPartition: TopicPartition,
   offset: number,

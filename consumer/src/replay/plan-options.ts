@@ -21,7 +21,7 @@ export type ReplayBound =
   | { readonly group: string }
 
 export interface PlanReplayOptions {
-  /** At least one, without duplicates. */
+  /** The topics to read: at least one, without duplicates. */
   readonly topics: readonly string[]
   /** Only these partitions of every topic; default: all. */
   readonly partitions?: readonly number[] | undefined
@@ -29,9 +29,9 @@ export interface PlanReplayOptions {
   readonly from?: ReplayBound | undefined
   /** Exclusive; default 'latest': the end of the log as of now. */
   readonly to?: ReplayBound | undefined
-  /** Approximate size of a split, 1..2^53-1 bytes, default 64 MiB. Not together with `splits`. */
+  /** Approximate size of a split, 1..2^53-1 bytes, default 64 MiB. Cannot be combined with `splits`. */
   readonly splitBytes?: number | undefined
-  /** Approximate number of all splits, 1..1,000,000. */
+  /** Approximate total number of splits, 1..1,000,000. */
   readonly splits?: number | undefined
   /**
    * The action when a bound lies outside the log: `fail` (the default) throws OFFSET_OUT_OF_RANGE, `clamp` uses the

@@ -17,12 +17,12 @@ import {
   splitId,
 } from './manifest.ts'
 import { manifestId } from './manifest-id.ts'
-import { boundText, checkBound, checkOrder, resolveBound, withinLog } from './plan-bounds.ts'
+import { boundText, checkBound, checkedOffsetInLog, checkOrder, resolveBound } from './plan-bounds.ts'
 import { PLAN_OPTIONS, type PlanReplayOptions } from './plan-options.ts'
 import type { RangeOfPartition, ReplaySource, SourceBounds, SourceTopic } from './source.ts'
 import { type CutRange, cutRange } from './split-cuts.ts'
 
-const SPLIT_BYTES = 64 * 1024 * 1024
+const DEFAULT_SPLIT_BYTES = 64 * 1024 * 1024
 const SPLITS_MAX = 1_000_000
 /** Candidate split points per split. More points give more evenly sized splits. */
 const POINTS_PER_SPLIT = 8
@@ -32,7 +32,7 @@ const CONCURRENCY = 32
 /**
  * Creates the manifest of a replay.
  * Errors: INVALID_REQUEST naming the option; UNKNOWN_TOPIC_OR_PARTITION; OFFSET_OUT_OF_RANGE if `from` or `to` is
- * outside the log, unless `onOutOfRange` is `clamp`; those of the source.
+ * outside the log, unless `onOutOfRange` is `clamp`; any error of the source.
  */
 export async function planReplay(source: ReplaySource, options: PlanReplayOptions): Promise<ReplayManifest> {
   const { from = 'earliest', to = 'latest', signal } = options
@@ -41,9 +41,9 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
   const createdAtMs = Date.now()
   const checkedFrom = checkBound(from, 'from', createdAtMs)
   const checkedTo = checkBound(to, 'to', createdAtMs)
-  const call = { signal }
-  const clusterId = await source.clusterId(call)
-  const topics = await mapConcurrently(options.topics, (name) => source.topic(name, call))
+  const callOptions = { signal }
+  const clusterId = await source.clusterId(callOptions)
+  const topics = await mapConcurrently(options.topics, (name) => source.topic(name, callOptions))
   const topicPartitions = topics.flatMap((topic) =>
     chosenPartitions(topic, options.partitions).map((partition) => ({
       topic: topic.topic,
@@ -52,9 +52,9 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
     })),
   )
   checkOrder(checkedFrom, checkedTo, topicPartitions)
-  const bounds = await source.bounds(topicPartitions, call)
-  const starts = await resolveBound(source, checkedFrom, topicPartitions, bounds, call)
-  const ends = await resolveBound(source, checkedTo, topicPartitions, bounds, call)
+  const bounds = await source.bounds(topicPartitions, callOptions)
+  const starts = await resolveBound(source, checkedFrom, topicPartitions, bounds, callOptions)
+  const ends = await resolveBound(source, checkedTo, topicPartitions, bounds, callOptions)
   const requested = topicPartitions.map((topicPartition, index) =>
     rangeOf(topicPartition, starts[index] ?? null, ends[index] ?? null, bounds[index]!, options),
   )
@@ -63,14 +63,16 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
   }
   // Where `from` is after `to` in only some partitions, those partitions get an empty range.
   const ranges = requested.map((range) => ({ ...range, endOffset: Math.max(range.startOffset, range.endOffset) }))
-  const found = await planRanges(source, ranges, options)
-  const incomplete = found.flatMap(({ range, missing }) => (missing.length === 0 ? [] : [{ ...range, missing }]))
+  const plannedRanges = await planRanges(source, ranges, options)
+  const incomplete = plannedRanges.flatMap(({ range, missing }) =>
+    missing.length === 0 ? [] : [{ ...range, missing }],
+  )
   if (incomplete.length > 0 && options.skipCorrupt !== true) throw filesMissing(incomplete)
-  const splits = found.flatMap(({ splits }) => splits)
+  const splits = plannedRanges.flatMap(({ splits }) => splits)
   const plannedTopics = topics.map(({ topic, topicId }) => ({
     topic,
     topicId,
-    partitions: found.flatMap(({ range, partition }) => (range.topic === topic ? [partition] : [])),
+    partitions: plannedRanges.flatMap(({ range, partition }) => (range.topic === topic ? [partition] : [])),
   }))
   plannedTopics.sort((a, b) => (a.topic < b.topic ? -1 : 1))
   const content = { topics: plannedTopics satisfies ReplayTopic[], splits }
@@ -88,8 +90,8 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
 
 function checkPlan({ topics, splits, splitBytes, partitions, onOutOfRange }: PlanReplayOptions): void {
   if (!Array.isArray(topics) || topics.length === 0) throw invalidField('topics', 'topics is empty: name at least one')
-  const twice = topics.find((topic, index) => topics.indexOf(topic) !== index)
-  if (twice !== undefined) throw invalidField('topics', `topics names ${twice} twice`)
+  const duplicate = topics.find((topic, index) => topics.indexOf(topic) !== index)
+  if (duplicate !== undefined) throw invalidField('topics', `topics names ${duplicate} twice`)
   if (splits !== undefined && splitBytes !== undefined) {
     throw invalidField('splits', 'splits and splitBytes are both set: choose one')
   }
@@ -132,8 +134,8 @@ function rangeOf(
     const name = `${topicPartition.topic}-${topicPartition.partition}`
     throw invalidField('to', `to refers to a group that has no committed offset in ${name}`)
   }
-  const startOffset = withinLog('from', topicPartition, start ?? bounds.logStartOffset, bounds, onOutOfRange)
-  const endOffset = withinLog('to', topicPartition, end, bounds, onOutOfRange)
+  const startOffset = checkedOffsetInLog('from', topicPartition, start ?? bounds.logStartOffset, bounds, onOutOfRange)
+  const endOffset = checkedOffsetInLog('to', topicPartition, end, bounds, onOutOfRange)
   return { ...topicPartition, startOffset, endOffset }
 }
 
@@ -147,20 +149,22 @@ interface PlannedRange {
 async function planRanges(
   source: ReplaySource,
   ranges: readonly RangeOfPartition[],
-  { splits, splitBytes = SPLIT_BYTES, signal }: PlanReplayOptions,
+  { splits, splitBytes = DEFAULT_SPLIT_BYTES, signal }: PlanReplayOptions,
 ): Promise<PlannedRange[]> {
   let targetBytes = splitBytes
   if (splits !== undefined) {
     // Measure the total size first, to derive the split size from the requested number of splits.
-    const whole = await mapConcurrently(ranges, (range) => source.range(range, Number.MAX_SAFE_INTEGER, { signal }))
-    const totalBytes = whole.reduce((sum, { points }) => sum + bytesOf(points), 0)
+    const unsplitRanges = await mapConcurrently(ranges, (range) =>
+      source.range(range, Number.MAX_SAFE_INTEGER, { signal }),
+    )
+    const totalBytes = unsplitRanges.reduce((sum, { points }) => sum + bytesOf(points), 0)
     targetBytes = Math.max(1, Math.ceil(totalBytes / splits))
   }
-  const pointBytes = Math.max(1, Math.floor(targetBytes / POINTS_PER_SPLIT))
+  const pointSpacingBytes = Math.max(1, Math.floor(targetBytes / POINTS_PER_SPLIT))
   return await mapConcurrently(ranges, async (range) => {
     throwIfAborted(signal)
     const { topic, topicId, partition, startOffset, endOffset } = range
-    const found = await source.range(range, pointBytes, { signal })
+    const found = await source.range(range, pointSpacingBytes, { signal })
     const pieces = cutRange(startOffset, endOffset, found.points, targetBytes)
     return {
       range,

@@ -58,8 +58,9 @@ export const REPLAY_FILTER_NAMES: OptionNames<ReplayFilter> = {
 export interface ReadStats {
   /** Records delivered to the reader. They are counted once their whole batch has been read. */
   readonly recordCount: number
+  /** Records that the filter excluded. */
   readonly filteredCount: number
-  /** Includes empty batches. */
+  /** Batches read, including empty ones. */
   readonly batchCount: number
   /** Bytes of the batches as stored. */
   readonly bytes: number

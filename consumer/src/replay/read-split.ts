@@ -3,7 +3,7 @@
  *
  * ```
  *  split    start |·······························| end
- *  batches     [ . . . ][ctrl][ . _ . ][      ][ . . . ]      of the first and last, only a part belongs to the split
+ *  batches     [ . . . ][ctrl][ . _ . ][      ][ . . . ]      the first and last may extend beyond the split
  *  gaps                 [    ]    ^    [      ]               offsets without a record are reported with their cause
  * ```
  * Invariant: `position` never goes back, and the reader ends only when it has reached the split's end.
@@ -45,7 +45,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   readonly #filter: ReplayFilter | null
   readonly #gaps: GapCollector
   readonly #stats: { -readonly [Field in keyof ReadStats]: ReadStats[Field] }
-  #isTaken = false
+  #isStarted = false
 
   constructor(source: ReplaySource, split: ReplaySplit, options: ReadSplitOptions) {
     checkOptions('readSplit', options, READ_SPLIT_OPTIONS)
@@ -77,8 +77,8 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<ReplayBatch, void, undefined> {
-    if (this.#isTaken) throw invalidField('split', `split ${this.split.id} is being read by this reader already`)
-    this.#isTaken = true
+    if (this.#isStarted) throw invalidField('split', `split ${this.split.id} is being read by this reader already`)
+    this.#isStarted = true
     return this.#run()
   }
 
@@ -119,7 +119,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
       this.#checkEpoch(header)
       stats.batchCount++
       stats.bytes += header.sizeBytes
-      const batch = this.#batch(chunk, position, header)
+      const batch = this.#takeBatch(chunk, position, header)
       if (batch === null) continue
       yield batch
     }
@@ -136,7 +136,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   }
 
   /** Returns the batch, or null if none of its records can match. Advances to its end in either case. */
-  #batch(chunk: SourceChunk, position: number, header: BatchHeader): ReplayBatch | null {
+  #takeBatch(chunk: SourceChunk, position: number, header: BatchHeader): ReplayBatch | null {
     const stats = this.#stats
     const fromOffset = stats.position
     const endOffset = Math.min(header.lastOffset + 1, this.split.endOffset)
@@ -164,10 +164,10 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
         stats.recordCount += recordCount
         stats.filteredCount += filteredCount
       },
-      onDamage: (cause, corruptFrom, walkedCount, isFirst) => {
+      onDamage: (cause, corruptFrom, readCount, isFirst) => {
         const error = this.#corruptionError(chunk, position, cause, corruptFrom)
         if (this.#options.skipCorrupt !== true) return error
-        if (isFirst) this.#gaps.add('corrupt', corruptFrom, endOffset, presentCount - walkedCount, error.message)
+        if (isFirst) this.#gaps.add('corrupt', corruptFrom, endOffset, presentCount - readCount, error.message)
         return null
       },
     })

@@ -22,7 +22,7 @@ export interface ReplayBatchParts {
   readonly bytes: Buffer
   /** Where the batch begins in `bytes`. */
   readonly position: number
-  /** Records before it are left out. */
+  /** Records before this offset are omitted. */
   readonly fromOffset: number
   readonly filter: ReplayFilter | null
   /** Called once, when all records have been read for the first time. */
@@ -78,14 +78,14 @@ export class ReplayBatch implements Iterable<LogRecord> {
   forEach(visit: (record: LogRecord) => void): void {
     const { header, filter } = this.#parts
     const { baseOffset, lastOffset } = this
-    const isAll = filter === null && baseOffset === header.baseOffset && lastOffset === header.lastOffset
+    const needsAllRecords = filter === null && baseOffset === header.baseOffset && lastOffset === header.lastOffset
     let nextOffset = baseOffset
     let recordCount = 0
     let filteredCount = 0
     try {
       const reader = decodeBatchSync(this.#parts.bytes, this.#parts.position)
       for (let record = reader.next(); record !== null; record = reader.next()) {
-        if (!isAll && (record.offset < baseOffset || record.offset > lastOffset)) continue
+        if (!needsAllRecords && (record.offset < baseOffset || record.offset > lastOffset)) continue
         nextOffset = record.offset
         if (filter === null || isWanted(record, filter)) {
           visit(record)

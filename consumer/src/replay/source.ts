@@ -74,7 +74,7 @@ export interface SourceChunk {
   readonly batches: readonly BatchView[]
   /** End offset of the chunk, including omitted batches. It never decreases from one chunk to the next. */
   readonly nextOffset: number
-  /** Path, and position of the first byte in that file; `null` for a cluster. */
+  /** The segment file that `bytes` came from, and their position in it; `null` for a cluster. */
   readonly file: { readonly path: string; readonly position: number } | null
   /** Set if corruption from `startOffset` to `nextOffset` was skipped; `batches` is then empty. */
   readonly corrupt: { readonly startOffset: number; readonly error: StratalogError } | null
@@ -94,9 +94,9 @@ export interface ReplaySource extends AsyncDisposable {
   readonly spec: ReplaySourceSpec
   /** Returns the secrets that other threads need in addition to `spec`. They must not be persisted. */
   access?(): SourceAccess
-  /** `null` when it is unknown. */
+  /** Returns the cluster id; `null` if it is unknown. */
   clusterId(options?: SourceCallOptions): Promise<string | null>
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  /** Returns a topic's id and partitions. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   topic(name: string, options?: SourceCallOptions): Promise<SourceTopic>
   /** Returns the bounds in the order of `partitions`, as close to a single point in time as possible. */
   bounds(partitions: readonly TopicPartition[], options?: SourceCallOptions): Promise<SourceBounds[]>

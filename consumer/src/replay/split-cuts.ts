@@ -3,7 +3,7 @@ import { invariant } from '@stratalog/proto'
 import type { ReplaySplit } from './manifest.ts'
 import type { SplitPoint } from './source.ts'
 
-/** `[startOffset, endOffset)`. */
+/** The offsets `[startOffset, endOffset)` of one split, with their size and the leader epoch at the start. */
 export interface CutRange {
   readonly startOffset: number
   readonly endOffset: number

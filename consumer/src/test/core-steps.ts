@@ -1,11 +1,11 @@
-/** Single steps of the pure core against the model leader, for tests. */
+/** Test helpers that drive a SubscriptionState against a ModelLeader, one step at a time. */
 import type { PartitionState } from '../partition-state.ts'
 import { SubscriptionState } from '../subscription-state.ts'
 import { dataOffsets, type ModelBatch, type ModelLeader } from './log-model.ts'
 
 const TOPIC_ID = Buffer.alloc(16, 1)
 
-/** A core without hooks. */
+/** Creates a SubscriptionState whose hooks do nothing. */
 export function newState(limits: { prefetchBytesMax: number; partitionCreditBytes?: number }): SubscriptionState {
   const { prefetchBytesMax, partitionCreditBytes = prefetchBytesMax } = limits
   return new SubscriptionState(
@@ -30,7 +30,7 @@ export function deliver(state: SubscriptionState, leader: ModelLeader, handle: n
   if (data !== null) state.receive(data, data.recordBatches as Buffer)
 }
 
-/** Takes one batch and returns the offsets of its records that are wanted. */
+/** Takes one batch and returns the offsets of its records that lie in the requested range. */
 export function takeOffsets(state: SubscriptionState, partition: PartitionState, log: readonly ModelBatch[]): number[] {
   const batch = state.take(partition)
   if (batch === null) return []

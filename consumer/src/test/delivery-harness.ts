@@ -16,14 +16,13 @@ export function batchOf(baseOffset: number, count: number, codec: CompressionNam
   return bytes
 }
 
-/** See the file's header. */
 export class DeliveryHarness<K = Buffer, V = Buffer> {
   readonly core: SubscriptionState
   readonly delivery: Delivery<K, V>
   readonly source: PullSource<K, V>
-  readonly skipped: number[] = []
+  readonly skippedOffsets: number[] = []
 
-  /** @param limits default: leaders check what they send, so that corruption fails immediately. */
+  /** @param limits by default `verifyCrc` is not set, so a corrupt batch fails immediately and is not refetched. */
   constructor(options: Partial<DeliveryOptions<K, V>> = {}, limits: Partial<SubscriptionLimits> = {}) {
     this.core = new SubscriptionState(
       { prefetchBytesMax: 1e9, partitionCreditBytes: 1e9, ...limits },
@@ -36,7 +35,7 @@ export class DeliveryHarness<K = Buffer, V = Buffer> {
       verifyCrc: true,
     }
     this.delivery = new Delivery<K, V>(this.core, { ...defaults, ...options }, (error) => {
-      this.skipped.push(Number(error.metadata['offset']))
+      this.skippedOffsets.push(Number(error.metadata['offset']))
     })
     const { delivery } = this
     this.source = { delivery, signal: delivery.signal, acquire: () => delivery.acquire() }
@@ -50,7 +49,7 @@ export class DeliveryHarness<K = Buffer, V = Buffer> {
     return state
   }
 
-  /** As if a fetch response had delivered these bytes. */
+  /** Simulates a fetch response that delivers these bytes. */
   feed(state: PartitionState, bytes: Buffer, nextOffset: number): void {
     this.core.receive({ handle: state.handle ?? 0, nextOffset }, bytes)
   }

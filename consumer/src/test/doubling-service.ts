@@ -1,6 +1,6 @@
 /**
  * A process that doubles each number of a topic and writes it to another, until it is killed. Arguments: bootstrap,
- * both topics.
+ * input topic, output topic.
  */
 import { createClient, createProducer } from '@stratalog/producer'
 import { createConsumer } from '../index.ts'

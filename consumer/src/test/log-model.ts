@@ -1,6 +1,6 @@
 /**
- * A partition's log and its leader as a model for tests of the pure core: whole batches of real bytes, with control
- * batches and gaps, served under credit as schema/stratalog/v1/fetch.proto says.
+ * A model of a partition's log and its leader, for tests of SubscriptionState. The log consists of real encoded
+ * batches, with control batches and gaps. The leader respects credit as schema/stratalog/v1/fetch.proto specifies.
  */
 import { invariant, type stratalog } from '@stratalog/proto'
 import { encodeLeaderChange, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
@@ -72,19 +72,19 @@ function dataBatch(step: { readonly data: number; readonly valueBytes?: number }
 export class ModelLeader {
   readonly #logs: readonly (readonly ModelBatch[])[]
   readonly #handles = new Map<number, Handle>()
-  readonly #used = new Set<number>()
+  readonly #usedHandles = new Set<number>()
 
   /** @param logs one for each partition. */
   constructor(logs: readonly (readonly ModelBatch[])[]) {
     this.#logs = logs
   }
 
-  /** Takes one message of the client in. */
-  handle(commands: StreamCommands): void {
+  /** Applies one request from the client. */
+  applyCommands(commands: StreamCommands): void {
     for (const start of commands.starts) {
       const handle = start.handle ?? 0
-      invariant(handle > 0 && !this.#used.has(handle), `handle ${handle} was used before`)
-      this.#used.add(handle)
+      invariant(handle > 0 && !this.#usedHandles.has(handle), `handle ${handle} was used before`)
+      this.#usedHandles.add(handle)
       const { partition, offset, creditBytes, endOffset } = start
       this.#handles.set(handle, {
         partition: partition ?? 0,
@@ -106,7 +106,7 @@ export class ModelLeader {
     return [...this.#handles.keys()]
   }
 
-  /** The data that the leader would send for a handle: at most `batchesMax` batches and its credit; null when nothing. */
+  /** Returns the next response for a handle, limited by `batchesMax` and its credit; null if nothing is to be sent. */
   serve(handle: number, batchesMax: number): stratalog.v1.FetchData.$Properties | null {
     const open = this.#handles.get(handle)
     if (open === undefined) return null

@@ -1,4 +1,4 @@
-/** Writes batches to a broker for tests: over a produce stream, made by RecordBatchBuilder, without a producer. */
+/** A test helper that builds batches with RecordBatchBuilder and writes them to a produce stream directly. */
 import { type Client, StratalogError } from '@stratalog/client'
 import { fromErrorDetail, ProduceService, type stratalog } from '@stratalog/proto'
 import { type CompressionName, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
@@ -14,7 +14,7 @@ export interface RawProduce {
   readonly batches: Iterable<readonly RecordInput[]>
 }
 
-/** `count` records with their numbers from `from` on as values and as timestamps in seconds. */
+/** Returns `count` records numbered from `from`. The number is a record's value, and its timestamp in seconds. */
 export function numbered(from: number, count: number): RecordInput[] {
   return Array.from({ length: count }, (_, index) => ({
     value: String(from + index),
@@ -50,17 +50,17 @@ export async function produceRaw(
   })
   try {
     let correlationId = 0
-    const answers: Promise<void>[] = []
+    const acknowledgements: Promise<void>[] = []
     for (const records of batches) {
       const builder = new RecordBatchBuilder({ codec })
       for (const record of records) builder.append(record)
       const recordBatch = await builder.build()
-      answers.push(new Promise((resolve, reject) => pending.push({ resolve, reject })))
+      acknowledgements.push(new Promise((resolve, reject) => pending.push({ resolve, reject })))
       stream.write({ batches: [{ correlationId: ++correlationId, topic, partition, recordBatch }] }, recordBatch.length)
-      if (answers.length >= IN_FLIGHT_MAX) await answers.shift()
+      if (acknowledgements.length >= IN_FLIGHT_MAX) await acknowledgements.shift()
       await stream.drained()
     }
-    await Promise.all(answers)
+    await Promise.all(acknowledgements)
     return offsets
   } finally {
     stream.close()

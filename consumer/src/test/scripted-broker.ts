@@ -26,16 +26,16 @@ import { type ModelBatch, ModelLeader, visibleEndOf } from './log-model.ts'
 
 type FetchCall = ServerDuplexStream<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>
 
-/** The response to the start of a handle, instead of data; null = serve it. */
+/** Returns the error with which to reject a fetch start, or null to serve it normally. */
 export type StartFault = (start: stratalog.v1.FetchStart.$Properties) => StratalogError | null
 
-/** See the file's header. Serves topic `t` with one partition for each log. */
+/** Serves topic `t` with one partition for each log. */
 export class ScriptedBroker implements AsyncDisposable {
   readonly #server = new Server()
   readonly #streams = new Set<FetchCall>()
   logs: ModelBatch[][]
   topicId: Buffer = Buffer.alloc(16, 1)
-  /** Port that metadata names as the leader's; its own unless set. */
+  /** The leader's port in metadata responses; null = this broker's port. */
   leaderPort: number | null = null
   leaderEpoch = 1
   /** Whether metadata knows the topic. */
@@ -53,13 +53,13 @@ export class ScriptedBroker implements AsyncDisposable {
     this.logs = logs
   }
 
-  /** Starts one. */
+  /** Starts a broker on a free loopback port. */
   static async start(logs: ModelBatch[][]): Promise<ScriptedBroker> {
     const broker = new ScriptedBroker(logs)
     broker.#server.addService(FetchService as unknown as ServiceDefinition, {
       fetchStream: (call: FetchCall) => broker.#onStream(call),
       listOffsets: (call: { request: stratalog.v1.ListOffsetsRequest }, done: sendUnaryData<unknown>) =>
-        done(null, { answers: call.request.queries.map((query) => broker.#answer(query)) }),
+        done(null, { answers: call.request.queries.map((query) => broker.#offsetResult(query)) }),
     })
     broker.#server.addService(MetadataService as unknown as ServiceDefinition, {
       describeCluster: (_: unknown, done: sendUnaryData<unknown>) => done(null, {}),
@@ -111,7 +111,7 @@ export class ScriptedBroker implements AsyncDisposable {
         if (fault !== null) data.push({ handle: start.handle ?? 0, error: toErrorDetail(fault) })
         else starts.push(start)
       }
-      leader.handle({ starts, credits: request.credits, stops: request.stops })
+      leader.applyCommands({ starts, credits: request.credits, stops: request.stops })
       for (const handle of leader.handles) {
         for (let next = leader.serve(handle, 4); next !== null; next = leader.serve(handle, 4)) data.push(next)
       }
@@ -140,7 +140,7 @@ export class ScriptedBroker implements AsyncDisposable {
     return { topics: [{ name: 't', topicId: this.topicId, partitions }], brokers: [endpoint] }
   }
 
-  #answer(query: stratalog.v1.OffsetQuery.$Properties): stratalog.v1.OffsetAnswer.$Properties {
+  #offsetResult(query: stratalog.v1.OffsetQuery.$Properties): stratalog.v1.OffsetAnswer.$Properties {
     const log = this.logs[query.partition ?? 0]
     invariant(log !== undefined, 'a partition that exists')
     const visibleEnd = visibleEndOf(log)

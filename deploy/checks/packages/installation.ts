@@ -14,7 +14,7 @@ export const OLDEST_NODE: string = `${engines.node.replace('>=', '')}.0`
 /** Errors of npm when it cannot reach its registry. */
 const UNREACHABLE =
   /\b(ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|ERR_SOCKET_TIMEOUT|ENOTCACHED)\b/
-const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund']
+const NPM_INSTALL_ARGS = ['install', '--prefer-offline', '--no-audit', '--no-fund']
 /** A generous timeout, meant only to detect a hang. */
 const PROGRAM_TIMEOUT_MS = 900_000
 
@@ -47,7 +47,7 @@ export class Installation {
     await run('npm', ['pack', '--silent', '--pack-destination', this.#directory, ...packages], ROOT)
     const packed = (await readdir(this.#directory)).filter((name) => name.endsWith('.tgz'))
     try {
-      await run('npm', [...INSTALL, ...packed.map((name) => join(this.#directory, name))], this.app)
+      await run('npm', [...NPM_INSTALL_ARGS, ...packed.map((name) => join(this.#directory, name))], this.app)
       return false
     } catch (error) {
       const code = UNREACHABLE.exec(String(error))?.[0]
@@ -63,11 +63,11 @@ export class Installation {
   async installTool(name: string, version: string): Promise<string> {
     const prefix = join(this.#directory, `${name}-${version}`)
     await mkdir(prefix)
-    await run('npm', [...INSTALL, '--prefix', prefix, `${name}@${version}`], prefix)
+    await run('npm', [...NPM_INSTALL_ARGS, '--prefix', prefix, `${name}@${version}`], prefix)
     return join(prefix, 'node_modules', name)
   }
 
-  /** @returns the path of its executable. */
+  /** Installs a version of Node outside the application, and returns the path of its executable. */
   async installNode(version: string): Promise<string> {
     const isWindows = process.platform === 'win32'
     const platform = `${isWindows ? 'win' : process.platform}-${process.arch}`
@@ -77,7 +77,7 @@ export class Installation {
 
   async omitOptionalDependencies(): Promise<void> {
     await rm(join(this.app, 'node_modules'), { recursive: true })
-    await run('npm', [...INSTALL, '--omit=optional'], this.app)
+    await run('npm', [...NPM_INSTALL_ARGS, '--omit=optional'], this.app)
   }
 
   remove(): Promise<void> {

@@ -37,7 +37,7 @@ const UNSAFE_COMPARISONS: readonly RegExp[] = [
   new RegExp(String.raw`${SECRET}\.equals\(|\.equals\((?:\w+\??\.)*${SECRET}\b`),
 ]
 
-/** Secrets that are compared by anything but `timingSafeEqual`. */
+/** Reports secrets that are compared by anything but `timingSafeEqual`. */
 export function unsafeSecretComparisons(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path }) => !isTestFile(path))
@@ -55,8 +55,8 @@ const UNSEEDED: readonly (readonly [RegExp, string])[] = [
   [/^import .*\brandom(Int|Bytes|Fill\w*)\b.* from 'node:crypto'/, 'testRandom'],
 ]
 
-/** Random draws in tests that `TEST_SEED` does not control. */
-export function unseededDraws(files: readonly SourceFile[]): string[] {
+/** Reports sources of randomness in tests that `TEST_SEED` does not control. */
+export function unseededRandomness(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path }) => isTestFile(path))
     .flatMap(({ path, text }) =>
@@ -70,20 +70,20 @@ export function unseededDraws(files: readonly SourceFile[]): string[] {
     )
 }
 
-const NOT_FOR_THE_REPOSITORY: readonly (readonly [RegExp, string])[] = [
+const FORBIDDEN_CONTENT: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w.~-])\/(?:home|root|Users|work|farm)\/[a-zA-Z.]/, 'an absolute path of one machine'],
   [/registry\.npmjs|registry\.yarnpkg|repo1?\.maven\.org|deb\.debian\.org/i, 'the name of a registry host'],
   [/\bTODO\b|\bFIXME\b|\bXXX\b/, 'an unfinished note'],
 ]
 
-export function foreignContent(files: readonly SourceFile[]): string[] {
+export function forbiddenContent(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path }) => !path.endsWith('tidy/content-rules.ts') && path !== 'pnpm-lock.yaml')
     .flatMap(({ path, text }) =>
       text
         .split('\n')
         .flatMap((line, index) =>
-          NOT_FOR_THE_REPOSITORY.filter(([pattern]) => pattern.test(line)).map(
+          FORBIDDEN_CONTENT.filter(([pattern]) => pattern.test(line)).map(
             ([, what]) => `${path}:${index + 1} has ${what}`,
           ),
         ),
@@ -93,7 +93,7 @@ export function foreignContent(files: readonly SourceFile[]): string[] {
 const SHORT_FILE_LINES = 5
 
 /** Reports source files without an opening comment. Very short files are exempt. */
-export function headerless(files: readonly SourceFile[]): string[] {
+export function filesWithoutHeader(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path, text }) => !isTestFile(path) && text.split('\n').length > SHORT_FILE_LINES)
     .filter(({ text }) => !/^(#![^\n]*\n)?(\/\/ @ts-nocheck\n)?\/\*\*\n/.test(text))
@@ -108,7 +108,7 @@ export function longFiles(files: readonly SourceFile[], sizes: Layers['sizes']):
   })
 }
 
-/** Functions that are longer than allowed, and exceptions in the table that could be lower or removed. */
+/** Reports functions that are longer than allowed, and exceptions in layers.json that could be lowered or removed. */
 export function longFunctions(files: readonly SourceFile[], sizes: Layers['sizes']): string[] {
   const problems: string[] = []
   const unseen = new Map(Object.entries(sizes.longFunctions))

@@ -8,9 +8,9 @@ const TEST_SUPPORT = 'deploy/test-support'
 
 export interface FileImports {
   readonly path: string
-  /** Files of the repository, by relative import, types included. */
+  /** The repository files that it imports by relative path, including type imports. */
   readonly files: readonly string[]
-  /** Everything else, as written. */
+  /** All other import specifiers, as written. */
   readonly modules: readonly string[]
 }
 
@@ -26,7 +26,7 @@ export function readImports(files: readonly SourceFile[]): FileImports[] {
   })
 }
 
-/** Imports of another package that the table does not allow, or that the package does not export. */
+/** Reports imports of another package that layers.json does not allow, or that the package does not export. */
 export function packageViolations(
   imports: readonly FileImports[],
   layers: Layers,
@@ -34,11 +34,12 @@ export function packageViolations(
 ): string[] {
   const problems: string[] = []
   for (const { path, files, modules } of imports) {
-    const own = packageOf(path, packages)
-    if (own === null) continue
+    const importingPackage = packageOf(path, packages)
+    if (importingPackage === null) continue
     for (const file of files) {
       const target = packageOf(file, packages)
-      if (target !== own) problems.push(`${path} reaches into ${file}: import ${target?.name ?? 'it'} by name`)
+      if (target !== importingPackage)
+        problems.push(`${path} reaches into ${file}: import ${target?.name ?? 'it'} by name`)
     }
     for (const module of modules) {
       const target = packages.find((each) => module === each.name || module.startsWith(`${each.name}/`))
@@ -46,40 +47,44 @@ export function packageViolations(
       if (!target.entries.some((entry) => matchesEntry(module, entry))) {
         problems.push(`${path} imports ${module}, which ${target.name} does not export`)
       }
-      if (target === own) {
+      if (target === importingPackage) {
         if (!isTestFile(path)) problems.push(`${path} imports its own package by name`)
         continue
       }
       if (target.directory === TEST_SUPPORT && (isTestFile(path) || /\/testing\/|^deploy\/checks\//.test(path)))
         continue
-      const row = layers.packages[own.directory]
+      const row = layers.packages[importingPackage.directory]
       const allowed = isTestFile(path) ? [...(row?.imports ?? []), ...(row?.testOnly ?? [])] : (row?.imports ?? [])
-      if (!allowed.includes(target.directory)) problems.push(`${path} imports ${module}: ${own.directory} may not`)
+      if (!allowed.includes(target.directory))
+        problems.push(`${path} imports ${module}: ${importingPackage.directory} may not`)
     }
   }
   return problems
 }
 
 /** Reports imports from a higher layer. Tests may import anything in their package. */
-export function columnViolations(imports: readonly FileImports[], columns: Layers['columns']): string[] {
-  return Object.entries(columns).flatMap(([base, column]) =>
+export function layerViolations(imports: readonly FileImports[], columns: Layers['columns']): string[] {
+  return Object.entries(columns).flatMap(([base, layerOrder]) =>
     imports
       .filter(({ path }) => path.startsWith(`${base}/`) && !isTestFile(path))
       .flatMap(({ path, files }) => {
-        const own = directoryWithin(path, base)
-        if (own === 'testing') return []
-        if (!column.includes(own)) return [`${path}: the directory ${own} is not in layers.json`]
+        const importingDirectory = directoryWithin(path, base)
+        if (importingDirectory === 'testing') return []
+        if (!layerOrder.includes(importingDirectory))
+          return [`${path}: the directory ${importingDirectory} is not in layers.json`]
         return files
           .filter(
-            (file) => file.startsWith(`${base}/`) && column.indexOf(directoryWithin(file, base)) < column.indexOf(own),
+            (file) =>
+              file.startsWith(`${base}/`) &&
+              layerOrder.indexOf(directoryWithin(file, base)) < layerOrder.indexOf(importingDirectory),
           )
-          .map((file) => `${path} imports ${file}: ${directoryWithin(file, base)} is above ${own}`)
+          .map((file) => `${path} imports ${file}: ${directoryWithin(file, base)} is above ${importingDirectory}`)
       }),
   )
 }
 
 /** Reports imports outside a directory's allowlist. */
-export function reachViolations(imports: readonly FileImports[], reaches: Layers['reaches']): string[] {
+export function allowlistViolations(imports: readonly FileImports[], reaches: Layers['reaches']): string[] {
   return Object.entries(reaches).flatMap(([folder, allowed]) =>
     imports
       .filter(({ path }) => path.startsWith(`${folder}/`) && !isTestFile(path))
@@ -91,7 +96,7 @@ export function reachViolations(imports: readonly FileImports[], reaches: Layers
   )
 }
 
-/** Files that use protobuf messages outside of the codecs. */
+/** Reports files that use protobuf messages outside of the codecs. */
 export function protobufViolations(files: readonly SourceFile[], allowedPaths: Layers['protobuf']): string[] {
   return Object.entries(allowedPaths).flatMap(([base, allowed]) =>
     files
@@ -113,12 +118,12 @@ export function protobufViolations(files: readonly SourceFile[], allowedPaths: L
 export function importCycles(imports: readonly FileImports[]): string[] {
   const filesOf = new Map(imports.map(({ path, files }) => [path, files]))
   return imports.flatMap(({ path: start }) => {
-    const trails = [[start]]
+    const chains = [[start]]
     const seen = new Set<string>()
-    for (const trail of trails) {
-      for (const next of filesOf.get(trail.at(-1)!) ?? []) {
-        if (next === start) return [[...trail, start].join(' -> ')]
-        if (!seen.has(next)) trails.push([...trail, next])
+    for (const chain of chains) {
+      for (const next of filesOf.get(chain.at(-1)!) ?? []) {
+        if (next === start) return [[...chain, start].join(' -> ')]
+        if (!seen.has(next)) chains.push([...chain, next])
         seen.add(next)
       }
     }
@@ -127,8 +132,8 @@ export function importCycles(imports: readonly FileImports[]): string[] {
 }
 
 function directoryWithin(path: string, base: string): string {
-  const rest = path.slice(base.length + 1)
-  return rest.includes('/') ? rest.slice(0, rest.indexOf('/')) : '.'
+  const relativePath = path.slice(base.length + 1)
+  return relativePath.includes('/') ? relativePath.slice(0, relativePath.indexOf('/')) : '.'
 }
 
 function matchesEntry(module: string, entry: string): boolean {

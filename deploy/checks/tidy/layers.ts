@@ -1,18 +1,20 @@
-/** The table of layers.json, and the packages of the workspace. */
+/** Reads the rules in layers.json, and the packages of the workspace. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from './source-tree.ts'
 
 export interface Layers {
+  /** For each package directory, the packages that it may import, and those that only its tests may import. */
   readonly packages: Readonly<
     Record<string, { readonly imports: readonly string[]; readonly testOnly: readonly string[] }>
   >
   /** The directories of each `src`, from the top layer to the bottom. */
   readonly columns: Readonly<Record<string, readonly string[]>>
-  /** For some directories, the only ones that they may import. */
+  /** Import allowlists: maps a directory to the only directories from which it may import. */
   readonly reaches: Readonly<Record<string, readonly string[]>>
   /** Files and directories of each `src` that may use protobuf messages. */
   readonly protobuf: Readonly<Record<string, readonly string[]>>
+  /** The deterministic code, and the names and modules that it must not use. */
   readonly cores: {
     readonly paths: readonly string[]
     readonly forbiddenNames: readonly string[]
@@ -51,7 +53,7 @@ export function readPackages(layers: Layers): WorkspacePackage[] {
   })
 }
 
-/** `null` for files of the root. */
+/** Returns the innermost package that contains the file; `null` if there is none. */
 export function packageOf(path: string, packages: readonly WorkspacePackage[]): WorkspacePackage | null {
   return packages
     .filter((each) => path.startsWith(`${each.directory}/`))

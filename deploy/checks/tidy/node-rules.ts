@@ -33,8 +33,8 @@ export function newerApis(files: readonly SourceFile[]): string[] {
     )
 }
 
-/** @param files TypeScript configurations. */
-export function newerLibraries(files: readonly SourceFile[]): string[] {
+/** Reports entries of the `lib` compiler option that are too new. @param files tsconfig files. */
+export function newerLibOptions(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) => {
     const { compilerOptions } = JSON.parse(text) as { compilerOptions?: { lib?: string[] } }
     return (compilerOptions?.lib ?? [])
@@ -46,19 +46,19 @@ export function newerLibraries(files: readonly SourceFile[]): string[] {
 /** Lists the APIs that a file uses: globals as `URL.parse`, modules as `node:fs`, and exports as `node:fs.glob`. */
 function apisOf(file: SourceFile): string[] {
   const bindings = importedBindings(file.text)
-  const read = readSyntax(file).names.map(({ name }) => {
+  const usedNames = readSyntax(file).names.map(({ name }) => {
     const [first = '', ...rest] = name.split('.')
     return [bindings.get(first) ?? first, ...rest].join('.')
   })
-  return [...importSpecifiers(file.text), ...bindings.values(), ...read]
+  return [...importSpecifiers(file.text), ...bindings.values(), ...usedNames]
 }
 
 /** Maps each imported name to a module or `module.export`. */
 function importedBindings(text: string): Map<string, string> {
   const bindings = new Map<string, string>()
   for (const [, clause = '', module = ''] of text.matchAll(IMPORT)) {
-    const whole = /^(?:\* as )?(\w+)/.exec(clause)?.[1]
-    if (whole !== undefined) bindings.set(whole, module)
+    const moduleBinding = /^(?:\* as )?(\w+)/.exec(clause)?.[1]
+    if (moduleBinding !== undefined) bindings.set(moduleBinding, module)
     for (const [, name = '', alias = name] of clause.matchAll(/[{,]\s*(?!type )(\w+)(?: as (\w+))?/g)) {
       bindings.set(alias, `${module}.${name}`)
     }

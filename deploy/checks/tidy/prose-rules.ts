@@ -17,7 +17,7 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
 ]
 
 /**
- * Checks every line of a document. In source files it checks only comments, as strings may quote an earlier release.
+ * Reports the phrases in TERMS. In source files it checks only comments, as strings may quote an earlier release.
  */
 export function nonstandardTerms(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) => {
@@ -32,7 +32,7 @@ export function nonstandardTerms(files: readonly SourceFile[]): string[] {
   })
 }
 
-/** Relative links whose file or heading does not exist. */
+/** Reports relative links whose file or heading does not exist. */
 export function brokenLinks(files: readonly SourceFile[]): string[] {
   const anchors = new Map(files.map(({ path, text }) => [path, anchorsOf(text)]))
   return files.flatMap(({ path, text }) =>

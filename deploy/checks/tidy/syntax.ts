@@ -49,7 +49,7 @@ export function readSyntax(file: SourceFile): FileSyntax {
   return syntax
 }
 
-/** Part of esbuild, which only the console depends on. */
+/** The part of esbuild's API that is used here. It is declared here because only the console depends on esbuild. */
 interface Compiler {
   transformSync(
     text: string,
@@ -128,7 +128,7 @@ function functionName(node: AnyNode, parent: AnyNode | null): string {
   return isNode(holder) && 'name' in holder && typeof holder.name === 'string' ? holder.name : 'anonymous'
 }
 
-/** Whether the identifier is read there; else it names a property, a method or a declaration. */
+/** Whether the identifier is read as a value, as opposed to naming a property, a method or a declaration. */
 function isRead(parent: AnyNode | null, key: string | null): boolean {
   if (parent === null) return false
   if (parent.type === 'MemberExpression') return key === 'object' || parent.computed

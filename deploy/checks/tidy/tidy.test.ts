@@ -3,25 +3,25 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import {
-  foreignContent,
-  headerless,
+  filesWithoutHeader,
+  forbiddenContent,
   impureCores,
   longFiles,
   longFunctions,
   missingCores,
   unsafeSecretComparisons,
-  unseededDraws,
+  unseededRandomness,
 } from './content-rules.ts'
 import {
-  columnViolations,
+  allowlistViolations,
   importCycles,
+  layerViolations,
   packageViolations,
   protobufViolations,
-  reachViolations,
   readImports,
 } from './import-rules.ts'
 import { readLayers, readPackages } from './layers.ts'
-import { newerApis, newerLibraries } from './node-rules.ts'
+import { newerApis, newerLibOptions } from './node-rules.ts'
 import { brokenLinks, nonstandardTerms } from './prose-rules.ts'
 import { isTestFile, ROOT, readTree } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
@@ -40,8 +40,8 @@ test('packages import only those below them, through their public entries', () =
 })
 
 test('folders of the broker import only those below them', () => {
-  none(columnViolations(imports, layers.columns))
-  none(reachViolations(imports, layers.reaches))
+  none(layerViolations(imports, layers.columns))
+  none(allowlistViolations(imports, layers.reaches))
 })
 
 test('only codecs of the broker use protobuf messages', () => {
@@ -82,7 +82,7 @@ test('cores use no clock, randomness, timer, process or I/O', () => {
 
 test('libraries use only APIs of the oldest supported Node', () => {
   none(newerApis(sources))
-  none(newerLibraries(readTree(['tsconfig.json', 'tsconfig.base.json'])))
+  none(newerLibOptions(readTree(['tsconfig.json', 'tsconfig.base.json'])))
   const lines = [
     "import { glob as find, open } from 'node:fs/promises'",
     "import * as compression from 'node:zlib'",
@@ -100,7 +100,7 @@ test('libraries use only APIs of the oldest supported Node', () => {
   const settings = (lib: string) => [
     { path: 'tsconfig.json', text: JSON.stringify({ compilerOptions: { lib: [lib] } }) },
   ]
-  assert.equal(newerLibraries(settings('ES2024.Promise')).length, 1)
+  assert.equal(newerLibOptions(settings('ES2024.Promise')).length, 1)
 })
 
 test('secrets are compared in constant time', () => {
@@ -120,7 +120,7 @@ test('secrets are compared in constant time', () => {
 })
 
 test('tests draw random values only from TEST_SEED', () => {
-  none(unseededDraws(sources.filter(({ path }) => !path.endsWith('tidy/tidy.test.ts'))))
+  none(unseededRandomness(sources.filter(({ path }) => !path.endsWith('tidy/tidy.test.ts'))))
   const lines = [
     "import fc from 'fast-check'",
     '// Math.random',
@@ -128,18 +128,18 @@ test('tests draw random values only from TEST_SEED', () => {
     "import { randomInt } from 'node:crypto'",
   ]
   assert.deepEqual(
-    unseededDraws([{ path: 'x.test.ts', text: lines.join('\n') }]).map((problem) => problem.split(' ')[0]),
+    unseededRandomness([{ path: 'x.test.ts', text: lines.join('\n') }]).map((problem) => problem.split(' ')[0]),
     ['x.test.ts:1', 'x.test.ts:3', 'x.test.ts:4'],
   )
 })
 
 test('every source file begins with what it is', () => {
-  none(headerless(sources))
+  none(filesWithoutHeader(sources))
 })
 
 test('nothing of one machine and no unfinished note is in the repository', () => {
   const endings = ['.ts', '.tsx', '.css', '.html', '.mjs', '.md', '.json', '.proto', '.yaml', '.toml', '.txt']
-  none(foreignContent([...readTree(endings), ...readTree([''], join(ROOT, '.ci'))]))
+  none(forbiddenContent([...readTree(endings), ...readTree([''], join(ROOT, '.ci'))]))
 })
 
 test('links between documents lead somewhere', () => {

@@ -1,4 +1,4 @@
-/** Three real broker processes, started as an operator starts them. */
+/** A cluster of real broker processes, started as an operator starts them. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ const MAIN = join(import.meta.dirname, '..', '..', 'src', 'main.ts')
 const HOST = '127.0.0.1'
 const DISK_BYTES = 256 * 1024 * 1024
 /** Fraction of a disk left free when it is filled: less than the broker's reserve, but enough for its own store. */
-const LEFT_SHARE = 0.03
+const FREE_FRACTION_WHEN_FILLED = 0.03
 
 interface BrokerProcess {
   readonly child: ChildProcess
@@ -23,8 +23,8 @@ interface BrokerProcess {
 export interface ClusterOptions {
   readonly count: number
   readonly settings: Readonly<Record<string, string>>
-  /** Broker with a small disk of its own, which can be filled; null for none. */
-  readonly smallDiskOf: number | null
+  /** The id of the broker that gets its own small disk, which can be filled; null for none. */
+  readonly smallDiskBrokerId: number | null
 }
 
 export class BrokerProcesses implements AsyncDisposable {
@@ -36,20 +36,23 @@ export class BrokerProcesses implements AsyncDisposable {
     this.#brokers = brokers
   }
 
-  static async start({ count, settings, smallDiskOf }: ClusterOptions): Promise<BrokerProcesses> {
-    const folder = mkdtempSync(join(tmpdir(), 'stratalog-console-'))
+  static async start({ count, settings, smallDiskBrokerId }: ClusterOptions): Promise<BrokerProcesses> {
+    const directory = mkdtempSync(join(tmpdir(), 'stratalog-console-'))
     const ports = await freePorts(count)
     const controllers = ports.map((port, index) => `${index + 1}@${HOST}:${port}`).join(',')
     const brokers = ports.map((port, index) => {
-      const own = {
+      const brokerSettings = {
         'broker.id': String(index + 1),
-        'data.dir': join(folder, String(index + 1)),
+        'data.dir': join(directory, String(index + 1)),
         listen: `${HOST}:0`,
         'peer.listen': `${HOST}:${port}`,
       }
-      return startBroker({ ...own, controllers, ...settings }, smallDiskOf === index + 1 ? own['data.dir'] : null)
+      return startBroker(
+        { ...brokerSettings, controllers, ...settings },
+        smallDiskBrokerId === index + 1 ? brokerSettings['data.dir'] : null,
+      )
     })
-    return new BrokerProcesses(folder, await Promise.all(brokers))
+    return new BrokerProcesses(directory, await Promise.all(brokers))
   }
 
   /** @param brokerId 1 or more. */
@@ -66,7 +69,7 @@ export class BrokerProcesses implements AsyncDisposable {
     const disk = join(rootSeenBy(child), this.#directory, String(brokerId))
     const { bavail, bsize } = statfsSync(disk)
     const filler = join(disk, 'filler')
-    writeFileSync(filler, Buffer.alloc(Math.floor(bavail * bsize - DISK_BYTES * LEFT_SHARE)))
+    writeFileSync(filler, Buffer.alloc(Math.floor(bavail * bsize - DISK_BYTES * FREE_FRACTION_WHEN_FILLED)))
     return () => rmSync(filler)
   }
 

@@ -113,7 +113,7 @@ test('behind the nginx recipe, one login serves all brokers and WebSockets pass'
   const [port] = await freePorts(1)
   const origin = `https://tools.example:${port}`
   const settings = { ...secured, 'http.origins': origin }
-  await using brokers = await BrokerProcesses.start({ count: 3, settings, smallDiskOf: null })
+  await using brokers = await BrokerProcesses.start({ count: 3, settings, smallDiskBrokerId: null })
   await using _ = await startNginx(
     port!,
     [1, 2, 3].map((id) => brokers.address(id)),
@@ -155,7 +155,7 @@ test('the queue pages show and change only what the ACLs of the user allow', opt
   await using brokers = await BrokerProcesses.start({
     count: 1,
     settings: { ...secured, rights: 'on' },
-    smallDiskOf: null,
+    smallDiskBrokerId: null,
   })
   const admin = async (method: string, path: string, body: unknown): Promise<void> => {
     const { status, text } = await requestHttp(brokers.address(1), `/v1/${path}`, { method, body, headers: ADMIN })

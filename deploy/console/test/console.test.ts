@@ -30,7 +30,7 @@ before(async () => {
   if (executable === null) return
   execFileSync(process.execPath, [join(import.meta.dirname, '..', 'build.mjs')])
   const settings = { 'cluster.name': 'harbour' }
-  brokers = await BrokerProcesses.start({ count: 3, settings, smallDiskOf: noDisk === null ? 2 : null })
+  brokers = await BrokerProcesses.start({ count: 3, settings, smallDiskBrokerId: noDisk === null ? 2 : null })
   await waitFor<Cluster>('cluster', ({ brokers }) => brokers.every(({ state }) => state === 'running'))
   await send('POST', 'topics', { name: TOPIC, partitionCount: 3, replicationFactor: 3 })
   await send('POST', 'topics', { name: 'orders', partitionCount: 1, replicationFactor: 3 })
@@ -118,7 +118,7 @@ test('a filter is stored in the URL and restored by back navigation', { skip }, 
   const { page } = visitor
   await visitor.open('/topics', 'orders')
   await page.keyboard.press('/')
-  await visitor.hasInput()
+  await visitor.waitForInputFocus()
   await page.keyboard.type('paym')
   await page.getByText('1 of 2').waitFor()
   assert.equal(new URL(page.url()).search, '?q=paym')
@@ -129,7 +129,7 @@ test('a filter is stored in the URL and restored by back navigation', { skip }, 
   await page.goBack()
   await page.getByText('1 of 2').waitFor()
   await page.keyboard.press('Control+k')
-  await visitor.hasInput()
+  await visitor.waitForInputFocus()
   await page.keyboard.type(`${TOPIC} 1@${stuckAt}`)
   await page.keyboard.press('Enter')
   await visitor.waitFor('amount is a string here')

@@ -19,12 +19,12 @@ export async function startNginx(port: number, brokers: readonly string[]): Prom
   const files = new CertificateFolder()
   const { certificate: cert, key } = newServerCertificate(newAuthority())
   files.write({ cert, key })
-  const [, recipe = ''] = /^```nginx\n(.*?)^```/ms.exec(readFileSync(PAGE, 'utf8')) ?? []
+  const [, documentedConfig = ''] = /^```nginx\n(.*?)^```/ms.exec(readFileSync(PAGE, 'utf8')) ?? []
   const configuration = [
     'daemon off; master_process off; pid nginx.pid; events {}',
     'http { access_log off;',
     ...TEMPORARY_PATHS.map((name) => `${name}_temp_path ${name};`),
-    recipe
+    documentedConfig
       .replace(/10\.0\.0\.(\d):9400/g, (_, id: string) => brokers[Number(id) - 1]!)
       .replace('listen 443', `listen 127.0.0.1:${port}`)
       .replaceAll('/etc/nginx/tls', files.path),
@@ -35,7 +35,7 @@ export async function startNginx(port: number, brokers: readonly string[]): Prom
     stdio: ['ignore', 'ignore', 'inherit'],
   })
   const exited = once(child, 'exit')
-  await listening(child, port)
+  await waitUntilListening(child, port)
   return {
     async [Symbol.asyncDispose]() {
       child.kill('SIGKILL')
@@ -45,7 +45,7 @@ export async function startNginx(port: number, brokers: readonly string[]): Prom
   }
 }
 
-async function listening(child: ChildProcess, port: number): Promise<void> {
+async function waitUntilListening(child: ChildProcess, port: number): Promise<void> {
   while (child.exitCode === null) {
     const socket = connect(port, '127.0.0.1')
     try {

@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import axe, { type AxeResults } from 'axe-core'
 import { type Browser, chromium, type Page } from 'playwright-core'
 
-/** In the build output, so not committed. */
-export const PICTURES: string = join(import.meta.dirname, '..', 'dist', 'screenshots')
+/** The directory for screenshots. It is in the build output, so they are not committed. */
+export const SCREENSHOT_DIRECTORY: string = join(import.meta.dirname, '..', 'dist', 'screenshots')
 
 const VARIANTS = [
   { theme: 'light', width: 1360, height: 900 },
@@ -71,7 +71,7 @@ export class PageVisitor implements AsyncDisposable {
   }
 
   /** Waits until an input has the focus, because keys pressed earlier would trigger the page's shortcuts. */
-  async hasInput(): Promise<void> {
+  async waitForInputFocus(): Promise<void> {
     await this.page.waitForFunction(() => document.activeElement?.tagName === 'INPUT')
   }
 
@@ -81,17 +81,17 @@ export class PageVisitor implements AsyncDisposable {
    */
   async check(name: string, expected?: RegExp): Promise<void> {
     const { page } = this
-    mkdirSync(PICTURES, { recursive: true })
+    mkdirSync(SCREENSHOT_DIRECTORY, { recursive: true })
     await page.evaluate(axe.source)
     for (const { theme, width, height } of VARIANTS) {
       await page.setViewportSize({ width, height })
       await page.emulateMedia({ colorScheme: theme, reducedMotion: 'reduce' })
       const where = `${name}, ${theme}, ${width} px`
-      // Plots follow the width in the next frame.
+      // Wait for the next frame, in which plots adapt to the new width.
       await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
-      await page.screenshot({ path: join(PICTURES, `${name}-${theme}-${width}.png`) })
-      const extra = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth)
-      assert.ok(extra <= 0, `${where}: ${extra} px wider than the page`)
+      await page.screenshot({ path: join(SCREENSHOT_DIRECTORY, `${name}-${theme}-${width}.png`) })
+      const overflowPx = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth)
+      assert.ok(overflowPx <= 0, `${where}: ${overflowPx} px wider than the page`)
       assert.deepEqual(await this.#violations(), [], where)
     }
     this.assertNoFaults(name, expected)

@@ -22,7 +22,7 @@ let audit: Queue
 before(async () => {
   if (executable === null) return
   execFileSync(process.execPath, [join(import.meta.dirname, '..', 'build.mjs')])
-  brokers = await BrokerProcesses.start({ count: 1, settings: {}, smallDiskOf: null })
+  brokers = await BrokerProcesses.start({ count: 1, settings: {}, smallDiskBrokerId: null })
   visitor = await PageVisitor.start(executable, `http://${brokers.address(1)}`)
   emails = createQueue({ bootstrap: brokers.address(1) }, 'emails')
   audit = createQueue(emails.client, 'emails', { group: 'audit' })

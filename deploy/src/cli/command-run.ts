@@ -30,7 +30,7 @@ export class CommandRun {
 
   /**
    * Prints a failure on standard error.
-   * @returns the exit status of the first one.
+   * @returns the exit status of the first failure.
    */
   fail(thrown: unknown): Promise<number> {
     this.#failure ??= this.#print(thrown)

@@ -29,13 +29,13 @@ const OPTIONS: OptionNames<EmbedOptions> = {
   port: true,
   settings: true,
 }
-const ADVICE = {
+const UNKNOWN_OPTION_HINTS = {
   data: 'did you mean folder?',
   dataDir: 'did you mean folder?',
   path: 'did you mean folder?',
   listen: `it is a setting: settings: { listen: 'HOST:PORT' }`,
 }
-/** Settings that an option replaces, or that apply only to multi-broker clusters. */
+/** Rejected settings, with the reason: an option replaces them, or they apply only to multi-broker clusters. */
 const UNSUPPORTED_SETTINGS: Readonly<Record<string, string>> = {
   'data.dir': 'use the option folder',
   controllers: 'an embedded broker is standalone',
@@ -54,7 +54,7 @@ const MEMORY_CACHE_BYTES = 4 * MIB
 
 /** Errors: INVALID_CONFIG naming the option; ConfigError for settings. */
 export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions {
-  checkOptions('embed', options, OPTIONS, ADVICE)
+  checkOptions('embed', options, OPTIONS, UNKNOWN_OPTION_HINTS)
   const { folder, port, settings = {} } = options
   if (folder !== undefined && (typeof folder !== 'string' || folder === '')) {
     throw invalidOption('folder', folder, 'the path of a directory')
@@ -88,8 +88,8 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
 }
 
 /**
- * Stores delivery counts durably. A job that crashes its worker takes the embedded broker down too, and the attempt
- * must still count after the restart.
+ * The settings for storage on disk. Delivery counts are stored durably, because a job that crashes its worker takes the
+ * embedded broker down too, and the attempt must still count after the restart.
  */
 function diskSettings(folder: string): Readonly<Record<string, string | boolean>> {
   return { 'data.dir': folder, 'queue.deliveries.durable': true }

@@ -11,7 +11,7 @@ import { ProgramTransport } from './program-transport.ts'
  * An embedded broker. Pass it as the client options of `createClient`, `createProducer`, `createConsumer` or
  * `createQueue`. To add options, write `{ ...broker, clientId: 'mails' }`.
  *
- * Invariant: `transport` is its only client option and its only enumerable property.
+ * Invariant: `transport` is the only enumerable property, so spreading the object yields just that client option.
  */
 export class EmbeddedBroker implements AsyncDisposable {
   readonly transport: ProgramTransport

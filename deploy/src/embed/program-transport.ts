@@ -11,7 +11,7 @@ export class ProgramTransport implements LocalTransport {
   readonly #broker: Broker
   readonly #clients = new Set<CloseClient>()
   #failure: unknown = null
-  /** Set once the clients are closed and the broker is stopping. Until then, they may open channels to flush. */
+  /** Set once the clients are closed and the broker is stopping. Until then, clients may open channels to flush. */
   #isStopping = false
   #closing: Promise<void> | null = null
 
@@ -49,7 +49,7 @@ export class ProgramTransport implements LocalTransport {
     this.#broker.stop({ graceMs: 0 }).catch(() => undefined)
   }
 
-  /** Further calls wait for the first one. */
+  /** Closes the clients and then stops the broker. Repeated calls return the same promise. */
   close(timeoutMs: number | undefined): Promise<void> {
     this.#closing ??= this.#close(timeoutMs)
     return this.#closing

@@ -2,11 +2,11 @@
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { CommandError } from '../cli/command-error.ts'
 import { InputLines } from '../cli/input/input-lines.ts'
-import { type InputShape, isJsonInput, readInputRecord } from '../cli/input/input-record.ts'
+import { type InputRules, isJsonInput, readInputRecord } from '../cli/input/input-record.ts'
 import { parseRecordPosition } from '../cli/input/record-position.ts'
 
-const PLAIN: InputShape = { format: 'lines', keySeparator: null, keyField: null, headers: [], partition: undefined }
-const SHAPES: readonly InputShape[] = [
+const PLAIN: InputRules = { format: 'lines', keySeparator: null, keyField: null, headers: [], partition: undefined }
+const INPUT_RULES: readonly InputRules[] = [
   PLAIN,
   { ...PLAIN, keySeparator: Buffer.from(':') },
   { ...PLAIN, keyField: 'id' },
@@ -17,7 +17,7 @@ const LINE_BYTES_MAX = 1_000
 
 const isRefusal = (error: unknown): boolean => error instanceof CommandError
 
-/** The first byte chooses the shape of the records. */
+/** Fuzzes the input of `produce`. The first byte selects the rules for converting lines to records. */
 const records: FuzzTarget = {
   name: 'command/produce-input',
   samples: () => {
@@ -28,7 +28,7 @@ const records: FuzzTarget = {
     return inputs.map((input, shape) => Buffer.concat([Buffer.of(shape), Buffer.from(input)]))
   },
   parse: (input) => {
-    const shape = SHAPES[(input[0] ?? 0) % SHAPES.length]!
+    const shape = INPUT_RULES[(input[0] ?? 0) % INPUT_RULES.length]!
     const lines = new InputLines({
       source: null,
       encoding: 'auto',

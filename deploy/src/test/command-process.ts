@@ -10,21 +10,21 @@ const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url))
 const RUN_TIMEOUT_MS = 120_000
 
 /** Starts the command and leaves it running. */
-export function startCommand(args: readonly string[], given: CommandInput = {}): ChildProcess {
+export function startCommand(args: readonly string[], options: CommandInput = {}): ChildProcess {
   const { STRATALOG_BOOTSTRAP: _, ...env } = process.env
   return spawn(process.execPath, ['--conditions=typescript-source', MAIN, ...args], {
     stdio: ['pipe', 'pipe', 'pipe'],
     env: {
       ...env,
-      ...(given.bootstrap === undefined ? {} : { STRATALOG_BOOTSTRAP: given.bootstrap }),
-      ...given.env,
+      ...(options.bootstrap === undefined ? {} : { STRATALOG_BOOTSTRAP: options.bootstrap }),
+      ...options.env,
     },
   })
 }
 
 /** Runs the CLI as a process until it exits. Most tests need no process, and use `runCommand` of run-command.ts. */
-export async function runProcess(args: readonly string[], given: CommandInput = {}): Promise<CommandResult> {
-  const child = startCommand(args, given)
+export async function runProcess(args: readonly string[], options: CommandInput = {}): Promise<CommandResult> {
+  const child = startCommand(args, options)
   const stdout: Buffer[] = []
   let stderr = ''
   child.stdout?.on('data', (chunk: Buffer) => stdout.push(chunk))
@@ -34,13 +34,13 @@ export async function runProcess(args: readonly string[], given: CommandInput = 
   const timer = setTimeout(() => child.kill('SIGKILL'), RUN_TIMEOUT_MS)
   // A command that fails early closes its input while it is still being written.
   child.stdin?.on('error', () => {})
-  child.stdin?.end(given.input ?? '')
+  child.stdin?.end(options.input ?? '')
   const [status] = (await once(child, 'close')) as [number | null]
   clearTimeout(timer)
   return { status, stdout: Buffer.concat(stdout), stderr }
 }
 
-/** Resolves with everything on standard output once `pattern` is in it. Rejects when the process ends before. */
+/** Resolves with everything on standard output once it matches `pattern`. Rejects if the process exits first. */
 export async function waitForOutput(child: ChildProcess, pattern: RegExp): Promise<string> {
   let text = ''
   let errors = ''

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import { type CommandResult, runCommand } from './run-command.ts'
 
-/** The fields that tests read of a job, a schedule or a dead letter in JSON. */
+/** The JSON fields of a job, a schedule or a dead letter that the tests read. */
 export interface JobData {
   readonly id: string
   readonly putId?: string | null
@@ -23,14 +23,14 @@ export class QueueCommands {
     this.#bootstrap = bootstrap
   }
 
-  /** @param args after `queue`; a string is split at spaces. */
+  /** @param args the arguments after `queue`; a string is split at spaces. */
   run(args: string | readonly string[], input: Buffer | string = ''): Promise<CommandResult> {
     const words = typeof args === 'string' ? args.split(' ') : args
     return runCommand(['queue', ...words], { bootstrap: this.#bootstrap, input })
   }
 
   /**
-   * Asserts success.
+   * Runs the subcommand, and asserts that it succeeds.
    * @returns standard output.
    */
   async text(args: string | readonly string[], input: Buffer | string = ''): Promise<string> {
@@ -43,7 +43,7 @@ export class QueueCommands {
     return JSON.parse(await this.text(`${args} --output json`, input)) as Data
   }
 
-  /** Waits until `queue jobs ARGS` lists this many, also for the queue to exist. */
+  /** Waits until `queue jobs ARGS` lists `count` jobs. A queue that does not exist yet counts as empty. */
   async untilJobs(args: string, count: number): Promise<JobData[]> {
     for (;;) {
       const { status, stdout, stderr } = await this.run(`jobs ${args} --output json`)

@@ -22,23 +22,23 @@ export interface CommandInput {
   readonly env?: Readonly<Record<string, string>>
 }
 
-type Surroundings = Pick<NodeJS.Process, 'stdin' | 'stdout' | 'stderr' | 'env'>
+type ProcessContext = Pick<NodeJS.Process, 'stdin' | 'stdout' | 'stderr' | 'env'>
 
-const current = new AsyncLocalStorage<Surroundings>()
+const currentContext = new AsyncLocalStorage<ProcessContext>()
 for (const name of ['stdin', 'stdout', 'stderr', 'env'] as const) {
   const { get, value } = Object.getOwnPropertyDescriptor(process, name)!
   const real = (): unknown => (get === undefined ? value : get.call(process))
-  Object.defineProperty(process, name, { configurable: true, get: () => current.getStore()?.[name] ?? real() })
+  Object.defineProperty(process, name, { configurable: true, get: () => currentContext.getStore()?.[name] ?? real() })
 }
 
 /** Runs the command to its end. */
-export async function runCommand(args: readonly string[], given: CommandInput = {}): Promise<CommandResult> {
+export async function runCommand(args: readonly string[], options: CommandInput = {}): Promise<CommandResult> {
   const { STRATALOG_BOOTSTRAP: _, ...env } = process.env
-  if (given.bootstrap !== undefined) env['STRATALOG_BOOTSTRAP'] = given.bootstrap
+  if (options.bootstrap !== undefined) env['STRATALOG_BOOTSTRAP'] = options.bootstrap
   const [stdout, stderr] = [new Collector(), new Collector()]
-  const stdin = Readable.from(given.input === undefined ? [] : [Buffer.from(given.input)])
-  const streams = { stdin, stdout, stderr, env: { ...env, ...given.env } } as unknown as Surroundings
-  const status = await current.run(streams, () => new CommandRun(args).start())
+  const stdin = Readable.from(options.input === undefined ? [] : [Buffer.from(options.input)])
+  const streams = { stdin, stdout, stderr, env: { ...env, ...options.env } } as unknown as ProcessContext
+  const status = await currentContext.run(streams, () => new CommandRun(args).start())
   return { status, stdout: stdout.bytes, stderr: String(stderr.bytes) }
 }
 

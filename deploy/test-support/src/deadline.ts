@@ -1,6 +1,6 @@
 /**
- * Asserts that an operation does not wait for a timer, without measuring it: the test sets that timer to {@link NEVER_MS} and
- * awaits the operation with {@link completes}.
+ * Helpers for asserting that an operation does not wait for a timer, without measuring time. The test sets that timer
+ * to {@link NEVER_MS}, and awaits the operation with {@link completes}.
  */
 
 /** Longer than any test waits, and within the range of every timeout option. */

@@ -7,10 +7,13 @@ export * from 'fast-check'
 /** The default of fast-check. */
 const RUN_COUNT = 100
 
-/** A lookup instead of overloads, because the linter takes every call of an overloaded function for a floating promise. */
+/**
+ * The return type of `assert`. It is a type lookup instead of overloads, because the linter mistakes every call of an
+ * overloaded function for a floating promise.
+ */
 type Outcome<IsAsync extends boolean> = { true: Promise<void>; false: undefined }[`${IsAsync}`]
 
-/** Checks a property from `TEST_SEED`, with `numRuns` multiplied by `TEST_DEPTH`. */
+/** Checks a property, seeded with `TEST_SEED` and with `numRuns` multiplied by `TEST_DEPTH`. */
 export function assert<Ts, IsAsync extends boolean>(
   property: fc.IRawProperty<Ts, IsAsync>,
   parameters: fc.Parameters<Ts> = {},

@@ -2,7 +2,7 @@
 import { createCipheriv, createHash } from 'node:crypto'
 import { TEST_SEED } from './seeds.ts'
 
-/** The functions may be passed on without their object. */
+/** A seeded source of random values. Its functions do not use `this`, so they can be passed as callbacks. */
 export interface TestRandom {
   /** A number in [0, 1). */
   readonly fraction: () => number

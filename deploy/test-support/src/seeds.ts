@@ -8,10 +8,10 @@ export const TEST_SEED: number = readSeed(process.env, fileURLToPath(new URL('..
 /** The factor for every count of seeds, runs and faults: `TEST_DEPTH`, by default 1. */
 export const TEST_DEPTH: number = readDepth(process.env)
 
-/** Whether tests that normally take a sample, such as of mutants or of crash losses, cover the whole set. */
+/** Whether tests that normally sample a set of cases, such as mutants or ways to lose data in a crash, run them all. */
 export const IS_DEEP: boolean = TEST_DEPTH > 1
 
-/** `count`, which is the count for `npm test`, multiplied by the depth. */
+/** Multiplies `count`, the number that a plain `npm test` uses, by `TEST_DEPTH`. */
 export function scaled(count: number): number {
   return count * TEST_DEPTH
 }

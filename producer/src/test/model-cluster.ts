@@ -8,9 +8,9 @@ import type { ProducerIdentity } from '../idempotence.ts'
 import type { KnownLeader, ProduceHandlers, ProduceStream, SenderEnvironment } from '../sender-environment.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
-/** How often, in 0..1, each fault happens to a batch or message. */
+/** The probability of each fault, per batch or message. */
 export interface FaultRates {
-  /** The broker refuses before writing. */
+  /** The broker rejects the batch with a retriable error before writing it. */
   readonly refuse: number
   /** The broker writes the batch and responds with an error that leaves the outcome unknown. */
   readonly doubt: number
@@ -20,7 +20,7 @@ export interface FaultRates {
   readonly dropAfter: number
   /** The leader moves. */
   readonly move: number
-  /** A broker crashes: its streams break, it cannot be reached for a while, and its partitions are led by the other one. */
+  /** A broker crashes: its streams break, it is unreachable for a while, and the other broker takes over as leader. */
   readonly crash: number
   /** A broker hangs for a while: it receives everything, does nothing, and later processes what it received. */
   readonly freeze: number
@@ -39,19 +39,19 @@ interface ProducerEntry {
   readonly batches: WrittenBatch[]
 }
 
-/** Whether a broker works. */
+/** A broker's availability and open streams. */
 class ModelBroker {
   downUntilMs = 0
   frozenUntilMs = 0
   readonly streams = new Set<ModelStream>()
 }
 
-/** A stream as its network sees it. */
+/** The ways in which the simulated network can end a stream. */
 interface ModelStream {
-  /** Nothing more arrives. */
-  readonly breakDown: () => void
-  /** The client waits no more; what it wrote may arrive. */
-  readonly giveUp: () => void
+  /** Breaks the connection. Messages in transit are lost. */
+  readonly breakConnection: () => void
+  /** Ends the stream for the client only. The broker may still process the messages that were written. */
+  readonly abandon: () => void
 }
 
 export class ModelPartition {
@@ -66,18 +66,18 @@ export class ModelPartition {
   /** The values written, by offset. */
   readonly log: number[] = []
   readonly producers: Map<number, ProducerEntry> = new Map()
-  /** Offsets of transactions that have not ended here. */
+  /** The offsets of records whose transaction is still open in this partition, each with its producer identity. */
   readonly open: Map<number, ProducerIdentity> = new Map()
   readonly aborted: Set<number> = new Set()
 
-  /** The values that readers of committed records get. */
+  /** The values that read-committed consumers receive. */
   get committed(): number[] {
     return this.log.filter((_, offset) => !this.open.has(offset) && !this.aborted.has(offset))
   }
 
   /**
    * Writes a marker.
-   * @param producerEpoch one above that of the transaction.
+   * @param producerEpoch the marker's epoch, which is the transaction's epoch + 1.
    */
   endTransaction(producerId: number, producerEpoch: number, commits: boolean): void {
     const known = this.producers.get(producerId)
@@ -101,18 +101,17 @@ const OUTAGE_MS = 4_000
 /** A connection is closed after this time without a ping response. */
 const KEEPALIVE_MS = 3_000
 
-/** See the head of this file. */
 export class ModelCluster {
   readonly partitions: readonly ModelPartition[]
   readonly #time: VirtualTime
   readonly #random: () => number
   readonly #rates: FaultRates
-  /** A larger batch is MESSAGE_TOO_LARGE. */
+  /** A batch with more records is rejected with MESSAGE_TOO_LARGE. */
   recordsPerBatchMax: number
   /** The leader of each partition as last looked up, or as an error named it. */
-  readonly #known: { leader: number; leaderEpoch: number }[]
+  readonly #cachedLeaders: { leader: number; leaderEpoch: number }[]
   readonly #brokers = Array.from({ length: BROKER_COUNT }, () => new ModelBroker())
-  /** Faults happen until then, ms. */
+  /** The virtual time at which faults stop being injected. */
   readonly #faultsEndMs: number
   /** Called when a partition gets a batch of a transaction. */
   onOpen: (partition: ModelPartition, identity: ProducerIdentity) => void = () => {}
@@ -132,11 +131,11 @@ export class ModelCluster {
     this.recordsPerBatchMax = options.recordsPerBatchMax
     this.#faultsEndMs = options.time.nowMs + options.faultsForMs
     this.partitions = Array.from({ length: options.partitionCount }, () => new ModelPartition())
-    this.#known = this.partitions.map(() => ({ leader: -1, leaderEpoch: 0 }))
+    this.#cachedLeaders = this.partitions.map(() => ({ leader: -1, leaderEpoch: 0 }))
   }
 
-  /** The sender's port to this cluster. */
-  port(): SenderEnvironment {
+  /** Creates a SenderEnvironment that connects a sender to this cluster. */
+  createEnvironment(): SenderEnvironment {
     const time = this.#time
     return {
       now: () => time.nowMs,
@@ -144,7 +143,7 @@ export class ModelCluster {
       after: (ms, callback) => time.after(ms, callback),
       random: this.#random,
       leaderOf: (_topic, partition): KnownLeader => {
-        const { leader, leaderEpoch } = this.#known[partition]!
+        const { leader, leaderEpoch } = this.#cachedLeaders[partition]!
         if (leader < 0) return { kind: 'unknown' }
         return { kind: 'leader', broker: address(leader), leaderEpoch, topicId: TOPIC_ID }
       },
@@ -152,9 +151,9 @@ export class ModelCluster {
       nextLeader: (_topic, partition, maxMs) => this.#nextLeader(partition, maxMs),
       markSuspect: () => {},
       applyLeader: ({ partition, leader }) => {
-        const known = this.#known[partition ?? 0]!
+        const known = this.#cachedLeaders[partition ?? 0]!
         if (leader === null || leader.leaderId === null || leader.leaderEpoch <= known.leaderEpoch) return false
-        this.#known[partition ?? 0] = { leader: leader.leaderId, leaderEpoch: leader.leaderEpoch }
+        this.#cachedLeaders[partition ?? 0] = { leader: leader.leaderId, leaderEpoch: leader.leaderEpoch }
         return true
       },
       prepare: () => {},
@@ -162,33 +161,33 @@ export class ModelCluster {
     }
   }
 
-  /** Hands out producer ids, the next epoch of one, or fails. */
+  /** Returns a new producer id, or the next epoch of `previous`. May fail with an injected network error. */
   async initProducerId(previous: ProducerIdentity | null): Promise<ProducerIdentity> {
-    await this.#pause()
-    if (this.#faulty(this.#rates.dropBefore)) throw new StratalogError('NETWORK_EXCEPTION')
+    await this.#networkDelay()
+    if (this.#shouldInject(this.#rates.dropBefore)) throw new StratalogError('NETWORK_EXCEPTION')
     if (previous === null) return { producerId: this.#nextProducerId++, producerEpoch: 0 }
     return { producerId: previous.producerId, producerEpoch: previous.producerEpoch + 1 }
   }
 
   async #refresh(): Promise<StratalogError | null> {
-    await this.#pause()
-    if (this.#faulty(this.#rates.dropBefore)) return new StratalogError('NETWORK_EXCEPTION')
+    await this.#networkDelay()
+    if (this.#shouldInject(this.#rates.dropBefore)) return new StratalogError('NETWORK_EXCEPTION')
     this.partitions.forEach(({ leader, leaderEpoch }, index) => {
-      if (leaderEpoch >= this.#known[index]!.leaderEpoch) this.#known[index] = { leader, leaderEpoch }
+      if (leaderEpoch >= this.#cachedLeaders[index]!.leaderEpoch) this.#cachedLeaders[index] = { leader, leaderEpoch }
     })
     return null
   }
 
-  /** Brokers of an older release, and those that fail, respond with false immediately. */
+  /** The long poll for a new leader. It sometimes returns false immediately, like an older or failing broker. */
   async #nextLeader(partition: number, maxMs: number): Promise<boolean> {
     const endMs = this.#time.nowMs + maxMs
-    const known = this.#known[partition]!
-    await this.#pause()
+    const known = this.#cachedLeaders[partition]!
+    await this.#networkDelay()
     if (this.#random() < 0.3) return false
     for (;;) {
       const { leader, leaderEpoch } = this.partitions[partition]!
       if (leaderEpoch > known.leaderEpoch) {
-        this.#known[partition] = { leader, leaderEpoch }
+        this.#cachedLeaders[partition] = { leader, leaderEpoch }
         return true
       }
       if (this.#time.nowMs >= endMs) return false
@@ -200,7 +199,7 @@ export class ModelCluster {
   crash(brokerId: number): void {
     const broker = this.#brokers[brokerId]!
     broker.downUntilMs = this.#time.nowMs + OUTAGE_MS
-    for (const stream of [...broker.streams]) stream.breakDown()
+    for (const stream of [...broker.streams]) stream.breakConnection()
     this.#elect(brokerId)
   }
 
@@ -209,7 +208,7 @@ export class ModelCluster {
     const broker = this.#brokers[brokerId]!
     broker.frozenUntilMs = this.#time.nowMs + OUTAGE_MS
     this.#time.after(KEEPALIVE_MS, () => {
-      if (this.#isFrozen(brokerId)) for (const stream of [...broker.streams]) stream.giveUp()
+      if (this.#isFrozen(brokerId)) for (const stream of [...broker.streams]) stream.abandon()
     })
     this.#elect(brokerId)
   }
@@ -222,7 +221,7 @@ export class ModelCluster {
     return this.#time.nowMs < this.#brokers[brokerId]!.frozenUntilMs
   }
 
-  /** The other broker leads what this one led, after an election, if it works by then. */
+  /** After an election delay, moves this broker's partitions to the other broker, if that one is available. */
   #elect(brokerId: number): void {
     const other = 1 - brokerId
     this.#time.after(ELECTION_MS, () => {
@@ -233,9 +232,9 @@ export class ModelCluster {
 
   #openStream(brokerId: number, handlers: ProduceHandlers): ProduceStream {
     let open = true
-    let unwritten = 0
+    let unprocessedCount = 0
     let arrivesAtMs = 0
-    let answersAtMs = 0
+    let respondsAtMs = 0
     let readable = true
     const backlog: stratalog.v1.ProduceRequest.$Properties[] = []
     const broker = this.#brokers[brokerId]!
@@ -245,18 +244,18 @@ export class ModelCluster {
       open = false
       handlers.onEnd(error)
     }
-    const breakDown = (): void => {
+    const breakConnection = (): void => {
       readable = false
       end(new StratalogError('NETWORK_EXCEPTION'))
     }
-    const stream: ModelStream = { breakDown, giveUp: () => end(new StratalogError('NETWORK_EXCEPTION')) }
+    const stream: ModelStream = { breakConnection, abandon: () => end(new StratalogError('NETWORK_EXCEPTION')) }
     broker.streams.add(stream)
     if (this.#isDown(brokerId)) {
       readable = false
       this.#time.after(this.#latencyMs(), () => end(new StratalogError('BROKER_NOT_AVAILABLE')))
     }
     /** Data that a frozen broker's kernel has received is read when it resumes, even if the client no longer waits. */
-    const thaw = (): void => {
+    const processBacklog = (): void => {
       for (;;) {
         const message = backlog[0]
         if (message === undefined) return
@@ -264,38 +263,38 @@ export class ModelCluster {
         backlog.shift()
         process(message)
       }
-      this.#time.after(broker.frozenUntilMs - this.#time.nowMs, thaw)
+      this.#time.after(broker.frozenUntilMs - this.#time.nowMs, processBacklog)
     }
     const receive = (message: stratalog.v1.ProduceRequest.$Properties): void => {
-      if (!this.#isFrozen(brokerId) && this.#faulty(this.#rates.freeze)) this.freeze(brokerId)
+      if (!this.#isFrozen(brokerId) && this.#shouldInject(this.#rates.freeze)) this.freeze(brokerId)
       if (!this.#isFrozen(brokerId) && backlog.length === 0) process(message)
-      else if (backlog.push(message) === 1) this.#time.after(broker.frozenUntilMs - this.#time.nowMs, thaw)
+      else if (backlog.push(message) === 1) this.#time.after(broker.frozenUntilMs - this.#time.nowMs, processBacklog)
     }
     const process = (message: stratalog.v1.ProduceRequest.$Properties): void => {
-      if (this.#faulty(this.#rates.crash)) this.crash(brokerId)
+      if (this.#shouldInject(this.#rates.crash)) this.crash(brokerId)
       if (!readable) return
-      unwritten--
+      unprocessedCount--
       if (open) handlers.onDrain()
-      if (this.#faulty(this.#rates.dropBefore)) {
-        breakDown()
+      if (this.#shouldInject(this.#rates.dropBefore)) {
+        breakConnection()
         return
       }
       const acks = (message.batches ?? []).map((batch) => this.#produce(brokerId, batch))
-      if (this.#faulty(this.#rates.dropAfter)) {
-        breakDown()
+      if (this.#shouldInject(this.#rates.dropAfter)) {
+        breakConnection()
         return
       }
-      answersAtMs = Math.max(answersAtMs, this.#time.nowMs + this.#latencyMs())
-      this.#time.after(answersAtMs - this.#time.nowMs, () => {
+      respondsAtMs = Math.max(respondsAtMs, this.#time.nowMs + this.#latencyMs())
+      this.#time.after(respondsAtMs - this.#time.nowMs, () => {
         if (open) handlers.onMessage({ acks })
       })
     }
     return {
       write: (message) => {
-        unwritten++
+        unprocessedCount++
         arrivesAtMs = Math.max(arrivesAtMs, this.#time.nowMs + this.#latencyMs())
         this.#time.after(arrivesAtMs - this.#time.nowMs, () => receive(message))
-        return unwritten < 3
+        return unprocessedCount < 3
       },
       end: () => {},
       close: () => {
@@ -311,28 +310,29 @@ export class ModelCluster {
     const bytes = request.recordBatch as Buffer
     const { recordCount } = validateBatch(bytes, { maxBatchBytes: 1 << 30, deep: true })
     const tooLarge = recordCount > this.recordsPerBatchMax
-    const error = tooLarge ? new StratalogError('MESSAGE_TOO_LARGE') : this.#refusal(partition, brokerId)
+    const error = tooLarge ? new StratalogError('MESSAGE_TOO_LARGE') : this.#rejectionFor(partition, brokerId)
     if (error !== null) return { correlationId, error: toErrorDetail(error) }
     const openCount = partition.open.size
     const ack = append(partition, bytes)
     if (ack instanceof StratalogError) return { correlationId, error: toErrorDetail(ack) }
     if (partition.open.size > openCount) this.onOpen(partition, [...partition.open.values()].at(-1)!)
-    if (this.#faulty(this.#rates.doubt)) {
+    if (this.#shouldInject(this.#rates.doubt)) {
       const code = this.#random() < 0.5 ? 'REQUEST_TIMED_OUT' : 'NOT_LEADER_OR_FOLLOWER'
       return { correlationId, error: toErrorDetail(new StratalogError(code)) }
     }
     return { correlationId, ...ack }
   }
 
-  #refusal(partition: ModelPartition, brokerId: number): StratalogError | null {
-    if (this.#faulty(this.#rates.move) && !this.#isDown(1 - partition.leader)) partition.moveTo(1 - partition.leader)
+  #rejectionFor(partition: ModelPartition, brokerId: number): StratalogError | null {
+    if (this.#shouldInject(this.#rates.move) && !this.#isDown(1 - partition.leader))
+      partition.moveTo(1 - partition.leader)
     if (partition.leader !== brokerId) return this.#notLeader(partition)
-    if (this.#faulty(this.#rates.refuse)) return new StratalogError('OVERLOADED')
-    if (this.#faulty(this.#rates.fatal)) return new StratalogError('INVALID_RECORD')
+    if (this.#shouldInject(this.#rates.refuse)) return new StratalogError('OVERLOADED')
+    if (this.#shouldInject(this.#rates.fatal)) return new StratalogError('INVALID_RECORD')
     return null
   }
 
-  /** Names the leader, or does not know it. */
+  /** Creates a NOT_LEADER_OR_FOLLOWER error. Half of them name the current leader. */
   #notLeader({ leader, leaderEpoch }: ModelPartition): StratalogError {
     if (this.#random() < 0.5) return new StratalogError('NOT_LEADER_OR_FOLLOWER')
     const { brokerId, host, port } = address(leader)
@@ -341,7 +341,7 @@ export class ModelCluster {
     })
   }
 
-  #faulty(rate: number): boolean {
+  #shouldInject(rate: number): boolean {
     return this.#time.nowMs < this.#faultsEndMs && this.#random() < rate
   }
 
@@ -349,21 +349,21 @@ export class ModelCluster {
     return Math.floor(this.#random() * 8)
   }
 
-  #pause(): Promise<void> {
+  #networkDelay(): Promise<void> {
     return new Promise((resolve) => this.#time.after(this.#latencyMs(), resolve))
   }
 }
 
-/** Appends a batch by the rules of sequences. */
+/** Appends a batch if its sequence numbers are valid. Returns the acknowledgement or the error. */
 function append(partition: ModelPartition, bytes: Buffer): stratalog.v1.ProduceAck.$Properties | StratalogError {
   const { producerId, producerEpoch, baseSequence, recordCount, transactional } = readBatchHeader(bytes, 0)
   const baseOffset = partition.log.length
   const { leaderEpoch } = partition
   if (producerId !== null && producerEpoch !== null && baseSequence !== null) {
     const entry = partition.producers.get(producerId)
-    const verdict = check(entry, producerEpoch, baseSequence, addSequence(baseSequence, recordCount))
+    const verdict = checkSequence(entry, producerEpoch, baseSequence, addSequence(baseSequence, recordCount))
     if (verdict instanceof StratalogError) return verdict
-    if (verdict !== null) return { ...durable(verdict.baseOffset, leaderEpoch), duplicate: true }
+    if (verdict !== null) return { ...fsyncedAck(verdict.baseOffset, leaderEpoch), duplicate: true }
     const isOlder = (open: ProducerIdentity): boolean =>
       open.producerId === producerId && open.producerEpoch < producerEpoch
     if ([...partition.open.values()].some(isOlder)) return new StratalogError('CONCURRENT_TRANSACTIONS')
@@ -377,15 +377,18 @@ function append(partition: ModelPartition, bytes: Buffer): stratalog.v1.ProduceA
     const offset = partition.log.push(Number(record.value)) - 1
     if (transactional) partition.open.set(offset, { producerId: producerId!, producerEpoch: producerEpoch! })
   }
-  return durable(baseOffset, leaderEpoch)
+  return fsyncedAck(baseOffset, leaderEpoch)
 }
 
-function durable(baseOffset: number, leaderEpoch: number): stratalog.v1.ProduceAck.$Properties {
+function fsyncedAck(baseOffset: number, leaderEpoch: number): stratalog.v1.ProduceAck.$Properties {
   return { baseOffset, leaderEpoch, logAppendTimeMs: -1, durability: stratalog.v1.Durability.DURABILITY_FSYNCED }
 }
 
-/** `null` = new; a batch = it was written before; or the refusal. A producer that is not known may begin anywhere. */
-function check(
+/**
+ * Validates a batch's epoch and sequence numbers. An unknown producer may start at any sequence number.
+ * @returns `null` for a new batch, the earlier batch for a duplicate, or the error that rejects the batch.
+ */
+function checkSequence(
   entry: ProducerEntry | undefined,
   epoch: number,
   firstSequence: number,

@@ -5,11 +5,11 @@ import { copyRecord, decodeBatch, iterateBatches, type LogRecord } from '@strata
 
 const CREDIT_BYTES = 16 * 1024 * 1024
 
-/** All records of a partition now, in order of offset. */
+/** Returns all records that the partition currently has, in offset order. */
 export async function readBack(client: Client, topic: string, partition: number): Promise<LogRecord[]> {
-  const [answer] = await client.admin.listOffsets([{ topic, partition, position: 'latest' }])
-  if (answer === undefined || answer.error !== null) throw answer?.error ?? new Error('no answer')
-  const { visibleEnd } = answer
+  const [offsets] = await client.admin.listOffsets([{ topic, partition, position: 'latest' }])
+  if (offsets === undefined || offsets.error !== null) throw offsets?.error ?? new Error('no answer')
+  const { visibleEnd } = offsets
   if (visibleEnd === 0) return []
   const leader = await client.metadata.leader(topic, partition)
   const chunks: Buffer[] = []

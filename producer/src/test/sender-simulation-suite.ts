@@ -1,4 +1,7 @@
-/** The producer's core against a model of a cluster: random faults, every record settled once, logs in order. */
+/**
+ * Property tests that run the producer's core against a model of a cluster with random faults. Every record must be
+ * settled exactly once, and the logs must be in sending order.
+ */
 import assert from 'node:assert/strict'
 import { SILENT_LOGGER } from '@stratalog/client'
 import { StratalogError } from '@stratalog/proto'
@@ -23,7 +26,7 @@ interface Scenario {
   readonly rates: FaultRates
 }
 
-interface Sent {
+interface SentRecord {
   readonly partition: number
   settledMs: number
   outcome: RecordAck | StratalogError | null
@@ -39,12 +42,12 @@ async function simulate(
   scenario: Scenario,
   idempotent: boolean,
   script: Script = () => {},
-): Promise<{ sent: Sent[]; cluster: ModelCluster }> {
+): Promise<{ sent: SentRecord[]; cluster: ModelCluster }> {
   const time = new VirtualTime()
   const random = seededRandom(scenario.seed)
   const { partitionCount, rates, lingerMs, maxInFlight, deliveryTimeoutMs, recordsPerBatchMax } = scenario
   const cluster = new ModelCluster({ time, random, partitionCount, rates, faultsForMs: 3_000, recordsPerBatchMax })
-  const environment = cluster.port()
+  const environment = cluster.createEnvironment()
   const pool = new BuilderPool('none', undefined)
   const accumulator = new RecordAccumulator(
     pool,
@@ -64,7 +67,7 @@ async function simulate(
     logger: SILENT_LOGGER,
   })
   const sender = new Sender({
-    environment: environment,
+    environment,
     accumulator,
     drainRate: new DrainRate(deliveryTimeoutMs),
     idempotence: idempotent ? idempotence : null,
@@ -74,9 +77,9 @@ async function simulate(
     logger: SILENT_LOGGER,
     undelivered: () => {},
   })
-  const sent: Sent[] = []
+  const sent: SentRecord[] = []
   const sendNext = (): void => {
-    const entry: Sent = { partition: Math.floor(random() * partitionCount), settledMs: 0, outcome: null }
+    const entry: SentRecord = { partition: Math.floor(random() * partitionCount), settledMs: 0, outcome: null }
     const value = sent.push(entry) - 1
     const text = String(value)
     const record = { key: null, value: text, keyLength: -1, valueLength: text.length, timestamp: time.nowMs }
@@ -86,7 +89,7 @@ async function simulate(
       entry.settledMs = time.nowMs
       entry.outcome = outcome
     }
-    accumulator.append(queue, record, 40, BATCH_BYTES_MAX, time.nowMs).awaitedBy(time.nowMs, settle, settle)
+    accumulator.append(queue, record, 40, BATCH_BYTES_MAX, time.nowMs).registerCallbacks(time.nowMs, settle, settle)
     sender.wake()
     if (sent.length < scenario.recordCount) time.after(random() < 0.7 ? 0 : Math.floor(random() * 60), sendNext)
   }
@@ -100,8 +103,8 @@ async function simulate(
   return { sent, cluster }
 }
 
-/** Every log is in sending order without a repeat, and holds each acknowledged record where it was said to be. */
-function checkLogs(sent: readonly Sent[], cluster: ModelCluster): void {
+/** Asserts that every log is in sending order without duplicates, and has each record at its acknowledged offset. */
+function checkLogs(sent: readonly SentRecord[], cluster: ModelCluster): void {
   cluster.partitions.forEach(({ log }, partition) => {
     for (let offset = 1; offset < log.length; offset++) {
       assert.ok(log[offset]! > log[offset - 1]!, `partition ${partition}: ${log[offset]} follows ${log[offset - 1]}`)
@@ -139,7 +142,7 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
 
 type Property = (runs: number) => Promise<void>
 
-/** Under random refusals, doubts, breaks, moves and expiry, order holds and nothing is lost or written twice. */
+/** Under all kinds of faults and delivery timeouts, order holds, and no acknowledged record is lost or duplicated. */
 export const underFaults: Property = async (numRuns) => {
   await fc.assert(
     fc.asyncProperty(scenarios, async (scenario) => {
@@ -152,13 +155,13 @@ export const underFaults: Property = async (numRuns) => {
 
 /** Without fatal errors and expiry every record is acknowledged. */
 export const withoutFatalErrors: Property = async (numRuns) => {
-  const calm = scenarios.map((scenario) => ({
+  const scenariosWithoutFatalErrors = scenarios.map((scenario) => ({
     ...scenario,
     deliveryTimeoutMs: 60_000,
     rates: { ...scenario.rates, fatal: 0 },
   }))
   await fc.assert(
-    fc.asyncProperty(calm, async (scenario) => {
+    fc.asyncProperty(scenariosWithoutFatalErrors, async (scenario) => {
       const { sent, cluster } = await simulate(scenario, true)
       checkLogs(sent, cluster)
       const failure = sent.find(({ outcome }) => outcome instanceof StratalogError)
@@ -170,11 +173,12 @@ export const withoutFatalErrors: Property = async (numRuns) => {
   )
 }
 
-/** Without idempotence nothing is written twice either: what is in doubt fails instead. */
+/** Without idempotence nothing is written twice either, because a batch whose outcome is unknown is not retried. */
 export const withoutIdempotence: Property = async (numRuns) => {
   await fc.assert(
     fc.asyncProperty(scenarios, async ({ rates, ...scenario }) => {
-      // A frozen broker may write much later what has failed long ago: only sequences keep that out of order.
+      // Freezes are disabled. A frozen broker may write a batch long after it has failed, and only sequence numbers
+      // prevent that from breaking the order.
       const { sent, cluster } = await simulate({ ...scenario, maxInFlight: 1, rates: { ...rates, freeze: 0 } }, false)
       checkLogs(sent, cluster)
     }),
@@ -182,8 +186,17 @@ export const withoutIdempotence: Property = async (numRuns) => {
   )
 }
 
-const CALM: FaultRates = { refuse: 0, doubt: 0, dropBefore: 0, dropAfter: 0, move: 0, crash: 0, freeze: 0, fatal: 0 }
-/** Longest time between a new leader and the first record that it takes. */
+const NO_FAULTS: FaultRates = {
+  refuse: 0,
+  doubt: 0,
+  dropBefore: 0,
+  dropAfter: 0,
+  move: 0,
+  crash: 0,
+  freeze: 0,
+  fatal: 0,
+}
+/** The longest allowed time from an election to the first acknowledgement after it. */
 const GAP_AFTER_ELECTION_MS = 400
 
 /** After a leader crashes or freezes, delivery resumes soon after the election, without duplicates. */
@@ -193,7 +206,7 @@ async function afterFault(fault: 'crash' | 'freeze', numRuns: number): Promise<v
       const scenario: Scenario = {
         seed,
         partitionCount,
-        rates: CALM,
+        rates: NO_FAULTS,
         recordCount: 400,
         maxInFlight: 5,
         lingerMs: 0,

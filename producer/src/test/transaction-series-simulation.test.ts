@@ -261,9 +261,9 @@ async function simulate(scenario: Scenario): Promise<void> {
     for (const { series } of members) await (await series).end(60_000)
     await world.transactions.idle()
   }
-  await world.settle(all())
+  await world.runUntilSettled(all())
   assert.equal(world.memory.usedBytes + world.memory.heldBytes, 0, 'all memory comes back')
-  await world.rest()
+  await world.runUntilIdle()
   check(world, scenario, skipped)
 }
 

@@ -29,7 +29,7 @@ export const PARTITION_COUNT = 3
 export interface WorldOptions {
   readonly seed?: number
   readonly rates?: FaultRates
-  /** How long there are faults. */
+  /** How long faults are injected. */
   readonly faultsForMs?: number
   readonly deliveryTimeoutMs?: number
   readonly recordsPerBatchMax?: number
@@ -37,7 +37,7 @@ export interface WorldOptions {
   readonly loss?: number
   readonly impatience?: number
   readonly memoryBytes?: number
-  /** Replaces calls of the model. */
+  /** Returns replacements for some of the model coordinator's calls. */
   readonly calls?: (model: ModelCoordinator) => Partial<CoordinatorCalls>
 }
 
@@ -73,7 +73,7 @@ export class TransactionWorld {
     this.transactions = new Transactions<string, string>({
       config,
       memory: this.memory,
-      environment: this.cluster.port(),
+      environment: this.cluster.createEnvironment(),
       logger: SILENT_LOGGER,
       calls: { init: model.init, end: model.end, initProducerId: model.initProducerId, ...calls(model) },
       topics: { peek: () => (random() < 0.9 ? topic : undefined), topic: async () => topic },
@@ -87,15 +87,15 @@ export class TransactionWorld {
     return new Promise((resolve) => this.time.after(Math.floor(ms), resolve))
   }
 
-  /** Moves the time on until the promise is settled. */
-  async settle<T>(promise: Promise<T>): Promise<T> {
-    let isOver = false
+  /** Advances virtual time until the promise is settled, and returns its result. */
+  async runUntilSettled<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false
     const done = (): void => {
-      isOver = true
+      isSettled = true
     }
     promise.then(done, done)
     let idleTurns = 0
-    for (let steps = 0; !isOver; steps++) {
+    for (let steps = 0; !isSettled; steps++) {
       assert.ok(steps < 200_000, 'it does not terminate')
       idleTurns = (await this.time.step()) ? 0 : idleTurns + 1
       assert.ok(idleTurns < 5, 'nothing will happen any more')
@@ -104,8 +104,8 @@ export class TransactionWorld {
     return await promise
   }
 
-  /** Runs everything that is due, such as the timeout of abandoned transactions. */
-  async rest(): Promise<void> {
+  /** Advances virtual time until no timer is left, so that abandoned transactions time out, for example. */
+  async runUntilIdle(): Promise<void> {
     while (await this.time.step()) await turn()
   }
 

@@ -81,10 +81,10 @@ async function simulate(scenario: Scenario): Promise<{ attempted: Attempted[]; c
     }
     await transactions.idle()
   })()
-  await world.settle(all)
+  await world.runUntilSettled(all)
   assert.equal(memory.usedBytes, 0, 'all memory comes back')
   assert.equal(memory.heldBytes, 0)
-  await world.rest()
+  await world.runUntilIdle()
   return { attempted, cluster: world.cluster }
 }
 

@@ -1,4 +1,4 @@
-/** Virtual time for simulations: callbacks run in the order of their times, and at one time in the order given. */
+/** Virtual time for simulations. Callbacks run in order of due time, and in scheduling order if due together. */
 
 interface Timer {
   readonly atMs: number
@@ -6,7 +6,6 @@ interface Timer {
   readonly callback: () => void
 }
 
-/** See the head of this file. */
 export class VirtualTime {
   #nowMs = 1_000_000
   #order = 0
@@ -25,7 +24,7 @@ export class VirtualTime {
     }
   }
 
-  /** Runs what is due next, with the promises that follow from it. Returns false when nothing is left. */
+  /** Advances to the next timer, and runs it and the promise callbacks it triggers. Returns false if none is left. */
   async step(): Promise<boolean> {
     if (this.#timers.length === 0) return false
     const next = this.#timers.reduce((a, b) => (b.atMs < a.atMs || (b.atMs === a.atMs && b.order < a.order) ? b : a))

@@ -12,7 +12,7 @@ import { Idempotence, type ProducerIdentity } from '../idempotence.ts'
 import type { EncodedBatch } from '../producer-batch.ts'
 import { BatchWriter, STALE_IDENTITY_ERRORS, type WriterContext } from './batch-writer.ts'
 import type { CoordinatorCalls } from './coordinator-calls.ts'
-import { notCommitted, type TransactionOutcome, TransactionOutcomeError } from './transaction-errors.ts'
+import { notCommittedError, type TransactionOutcome, TransactionOutcomeError } from './transaction-errors.ts'
 import type { WrittenEnd } from './visibility.ts'
 
 /** A producer id that one batch uses at a time. */
@@ -45,15 +45,16 @@ export class AtomicBatches {
   readonly #options: AtomicBatchesOptions
   /** The idle producer ids. Used as a stack, so that as few ids as possible stay in use. */
   readonly #idle: ProducerIdSlot[] = []
-  #closed: StratalogError | null = null
+  #closedError: StratalogError | null = null
 
   constructor(options: AtomicBatchesOptions) {
     this.#options = options
   }
 
   /**
-   * @returns where the batch was written; null = it is too large for its partition, and nothing was written.
-   * Errors: TransactionOutcomeError; otherwise nothing was written.
+   * Writes a transaction that consists of one batch.
+   * @returns where the batch was written; null if it is too large for its partition, and nothing was written.
+   * Errors: TransactionOutcomeError if the outcome is unknown. After any other error, nothing was written.
    */
   async write(batch: EncodedBatch, startedMs: number, signal: AbortSignal): Promise<readonly WrittenEnd[] | null> {
     for (let attempt = 1; ; attempt++) {
@@ -61,23 +62,23 @@ export class AtomicBatches {
       const slot = this.#idle.pop() ?? { identity: await this.#newIdentity(signal), sequences: new Map() }
       const { failure, isUncertain, ends } = await this.#attempt(slot, batch, startedMs, false)
       if (failure === null) return ends
-      if (isUncertain) throw new TransactionOutcomeError(failure, () => this.#outcome(slot, batch))
+      if (isUncertain) throw new TransactionOutcomeError(failure, () => this.#resolveOutcome(slot, batch))
       if (failure.code === 'MESSAGE_TOO_LARGE' && batch.recordCount > 1) return null
-      if (!STALE_IDENTITY_ERRORS.has(failure.code) || attempt === ATTEMPTS_MAX) throw notCommitted(failure)
+      if (!STALE_IDENTITY_ERRORS.has(failure.code) || attempt === ATTEMPTS_MAX) throw notCommittedError(failure)
     }
   }
 
   /** Stops all sending. */
   close(error: StratalogError): void {
-    this.#closed = error
+    this.#closedError = error
   }
 
   /** Resolves the outcome by resending the batch, which writes it unless it is already written. */
-  async #outcome(slot: ProducerIdSlot, batch: EncodedBatch): Promise<TransactionOutcome> {
+  async #resolveOutcome(slot: ProducerIdSlot, batch: EncodedBatch): Promise<TransactionOutcome> {
     const nowMs = this.#options.writers.environment.now()
-    const failure = this.#closed ?? (await this.#attempt(slot, batch, nowMs, true)).failure
+    const failure = this.#closedError ?? (await this.#attempt(slot, batch, nowMs, true)).failure
     if (failure === null) return 'committed'
-    throw new TransactionOutcomeError(failure, () => this.#outcome(slot, batch))
+    throw new TransactionOutcomeError(failure, () => this.#resolveOutcome(slot, batch))
   }
 
   async #attempt(
@@ -92,7 +93,7 @@ export class AtomicBatches {
     const writer = new BatchWriter(this.#options.writers, { identity, firstSequence, keepsBatchesWhole: true })
     writer.write([batch], startedMs, mayBeWritten)
     try {
-      await writer.written()
+      await writer.flush()
     } catch (thrown) {
       const failure = asStratalogError(thrown)
       writer.stop(failure)
@@ -107,26 +108,26 @@ export class AtomicBatches {
     return { failure: null, isUncertain: false, ends: writer.ends }
   }
 
-  /** Errors: non-retriable broker errors; the signal's reason. */
+  /** Requests a new producer id. Errors: non-retriable broker errors; the signal's reason. */
   #newIdentity(signal: AbortSignal): Promise<ProducerIdentity> {
     const { writers, calls, logger } = this.#options
     return new Promise((resolve, reject) => {
-      let stop = (): void => {}
+      let removeAbortListener = (): void => {}
       const idempotence = new Idempotence({
         init: () => calls.initProducerId(),
         after: (ms, callback) => void writers.environment.after(ms, callback),
         random: writers.environment.random,
         onIdentity: () => {
-          stop()
+          removeAbortListener()
           resolve(idempotence.current!)
         },
         onRejected: (error) => {
-          stop()
+          removeAbortListener()
           reject(error)
         },
         logger,
       })
-      stop = onAbort(signal, (error) => {
+      removeAbortListener = onAbort(signal, (error) => {
         idempotence.close()
         reject(error)
       })

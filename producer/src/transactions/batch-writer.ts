@@ -144,7 +144,7 @@ export class BatchWriter {
   }
 
   /** Resolves when everything added so far is acknowledged. Rejects with the writer's failure. */
-  async written(): Promise<void> {
+  async flush(): Promise<void> {
     for (const queue of this.#accumulator.queues()) queue.seal()
     this.#context.sender.wake()
     await Promise.race([this.#accumulator.settled(), this.#failed])

@@ -29,10 +29,10 @@ export class CallOrder {
     return error
   }
 
-  /** Runs `take`, which accepts a record, once all earlier records are accepted or rejected. */
-  acceptLater(take: () => Promise<void>): Promise<void> {
+  /** Runs `accept`, which accepts a record, once all earlier records are accepted or rejected. */
+  acceptLater(accept: () => Promise<void>): Promise<void> {
     this.#waitingCount++
-    const accepted = this.#lastAccepted.then(take)
+    const accepted = this.#lastAccepted.then(accept)
     this.#lastAccepted = accepted.then(
       () => {
         this.#waitingCount--

@@ -22,9 +22,9 @@ import type { EndRequests } from './end-transaction.ts'
 import type { IdentityPool } from './identity-pool.ts'
 import type { TransactionOffsets } from './offset-source.ts'
 import {
-  abortedByCluster,
-  fenced,
-  notCommitted,
+  abortedByClusterError,
+  fencedError,
+  notCommittedError,
   type TransactionOutcome,
   TransactionOutcomeError,
 } from './transaction-errors.ts'
@@ -115,7 +115,7 @@ export class Committer {
     }
   }
 
-  /** Commits a transaction that is at least partly sent. Errors: TRANSACTION_ABORTED, and those of `commit`. */
+  /** Commits a transaction that is at least partly sent. Errors: TRANSACTION_ABORTED; any error of `commit`. */
   async commitWritten(
     writer: BatchWriter,
     identity: TransactionIdentity,
@@ -150,8 +150,8 @@ export class Committer {
       return
     }
     if (this.#aborts.size >= ABORTS_MAX) return
-    const ending: EndRequest = { identity, commit: false, partitions, groupIds }
-    const aborting = endRequests.end(ending, ABORT_TIMEOUT_MS).then(({ error, next }) => {
+    const endRequest: EndRequest = { identity, commit: false, partitions, groupIds }
+    const aborting = endRequests.end(endRequest, ABORT_TIMEOUT_MS).then(({ error, next }) => {
       this.#aborts.delete(aborting)
       if (error !== null) logger.debug({ err: error }, 'a transaction is left to the cluster to abort')
       if (next !== null) identities.put(next)
@@ -173,33 +173,31 @@ export class Committer {
     const groupIds = [...new Set(offsets.map(({ groupId }) => groupId))]
     try {
       const deadlineMs = startedMs + config.deliveryTimeoutMs
-      await withAbort(
-        Promise.all([writer.written(), this.#stageOffsets(offsets, identity, deadlineMs, signal)]),
-        signal,
-      )
+      await withAbort(Promise.all([writer.flush(), this.#stageOffsets(offsets, identity, deadlineMs, signal)]), signal)
       throwIfAborted(signal)
     } catch (thrown) {
       const failure = asStratalogError(thrown)
       this.abort(writer, identity, groupIds, failure)
-      if (STALE_IDENTITY_ERRORS.has(failure.code)) return { error: abortedByCluster(failure), next: null }
-      throw notCommitted(failure)
+      if (STALE_IDENTITY_ERRORS.has(failure.code)) return { error: abortedByClusterError(failure), next: null }
+      throw notCommittedError(failure)
     }
     writer.end()
-    const ending: EndRequest = { identity, commit: true, partitions: writer.partitions, groupIds }
+    const endRequest: EndRequest = { identity, commit: true, partitions: writer.partitions, groupIds }
     const requestedMs = writers.environment.now()
     const timeoutMs = Math.max(END_TIMEOUT_MS_MIN, startedMs + config.deliveryTimeoutMs - requestedMs)
-    const { error, next, isUncertain } = await endRequests.end(ending, timeoutMs)
+    const { error, next, isUncertain } = await endRequests.end(endRequest, timeoutMs)
     if (error === null) {
       if (next !== null) identities.put(next)
       for (const each of offsets) each.committed()
       return null
     }
     if (error.code === 'UNKNOWN_PRODUCER_ID') identities.forgetIdle()
-    if (this.#isAborted(error, requestedMs)) return { error: abortedByCluster(error), next }
-    if (isUncertain) throw new TransactionOutcomeError(error, () => this.#queryOutcome(ending, offsets, requestedMs))
-    if (error.code === 'PRODUCER_FENCED') throw fenced('a newer writer has taken over', error)
+    if (this.#isAborted(error, requestedMs)) return { error: abortedByClusterError(error), next }
+    if (isUncertain)
+      throw new TransactionOutcomeError(error, () => this.#queryOutcome(endRequest, offsets, requestedMs))
+    if (error.code === 'PRODUCER_FENCED') throw fencedError('a newer writer has taken over', error)
     this.abort(writer, identity, groupIds, error)
-    throw notCommitted(error)
+    throw notCommittedError(error)
   }
 
   async #stageOffsets(
@@ -223,18 +221,18 @@ export class Committer {
   }
 
   async #queryOutcome(
-    ending: EndRequest,
+    endRequest: EndRequest,
     offsets: readonly TransactionOffsets[],
     requestedMs: number,
   ): Promise<TransactionOutcome> {
     const { endRequests, config } = this.#options
-    const { error } = await endRequests.end(ending, config.deliveryTimeoutMs)
+    const { error } = await endRequests.end(endRequest, config.deliveryTimeoutMs)
     if (error === null) {
       for (const each of offsets) each.committed()
       return 'committed'
     }
     if (error.code === 'PRODUCER_FENCED' || this.#isAborted(error, requestedMs)) return 'aborted'
-    throw new TransactionOutcomeError(error, () => this.#queryOutcome(ending, offsets, requestedMs))
+    throw new TransactionOutcomeError(error, () => this.#queryOutcome(endRequest, offsets, requestedMs))
   }
 
   /**
@@ -249,17 +247,17 @@ export class Committer {
   /** Returns a signal that aborts with `outer`, or when the delivery timeout expires. */
   #withDeadline(outer: AbortSignal): { readonly signal: AbortSignal; readonly stop: () => void } {
     const { writers, config } = this.#options
-    const ending = new AbortController()
-    const stopListening = onAbort(outer, (error) => ending.abort(error))
+    const controller = new AbortController()
+    const stopListening = onAbort(outer, (error) => controller.abort(error))
     const cancel = writers.environment.after(config.deliveryTimeoutMs + DEADLINE_GRACE_MS, () => {
       const text = `it could not be written within ${config.deliveryTimeoutMs} ms`
-      ending.abort(new StratalogError('DELIVERY_TIMED_OUT', text))
+      controller.abort(new StratalogError('DELIVERY_TIMED_OUT', text))
     })
     const stop = (): void => {
       cancel()
       stopListening()
     }
-    return { signal: ending.signal, stop }
+    return { signal: controller.signal, stop }
   }
 }
 

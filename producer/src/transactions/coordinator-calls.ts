@@ -63,7 +63,7 @@ export function coordinatorCalls(client: Client): CoordinatorCalls {
     end: async (endings, coordinatorId, timeoutMs) => {
       throwIfAborted(client.closing)
       const broker = client.metadata.brokers.find(({ brokerId }) => brokerId !== null && brokerId === coordinatorId)
-      const request = { endings: endings.map((ending) => toMessage(client, ending)) }
+      const request = { endings: endings.map((ending) => toEndingMessage(client, ending)) }
       const response = await client.call(TransactionsService.end, request, { timeoutMs, broker })
       if (response.ended.length !== endings.length) {
         const text = `the broker returned results for ${response.ended.length} of ${endings.length} transactions`
@@ -95,7 +95,7 @@ function toIdentity(
   }
 }
 
-function toMessage(
+function toEndingMessage(
   client: Client,
   { identity, commit, partitions, groupIds }: EndRequest,
 ): stratalog.v1.TransactionEnding.$Properties {

@@ -22,8 +22,8 @@ interface PendingEnd {
   readonly deadlineMs: number
   failureCount: number
   isUncertain: boolean
-  /** Whether it is sent in a call of its own, because a broker rejected a call that contained it. */
-  isAlone: boolean
+  /** Whether this request is sent in a separate call, because a broker rejected a combined call that contained it. */
+  needsOwnCall: boolean
   readonly settle: (ended: EndOutcome) => void
 }
 
@@ -31,8 +31,8 @@ interface CoordinatorQueue {
   /** `null` = send to any broker. */
   readonly coordinatorId: number | null
   waiting: PendingEnd[]
-  callCount: number
-  isFlushDue: boolean
+  inFlightCallCount: number
+  isFlushScheduled: boolean
 }
 
 const CALLS_MAX = 4
@@ -66,7 +66,7 @@ export class EndRequests {
   readonly #queues = new Map<number | null, CoordinatorQueue>()
   readonly #pending = new Set<PendingEnd>()
   #lastResponseMs = 0
-  #closed: StratalogError | null = null
+  #closedError: StratalogError | null = null
 
   constructor(options: EndRequestsOptions) {
     this.#options = options
@@ -83,8 +83,8 @@ export class EndRequests {
    * waits for their outcome.
    */
   end(request: EndRequest, timeoutMs: number): Promise<EndOutcome> {
-    if (this.#closed !== null && !request.commit) {
-      return Promise.resolve({ error: this.#closed, next: null, isUncertain: true })
+    if (this.#closedError !== null && !request.commit) {
+      return Promise.resolve({ error: this.#closedError, next: null, isUncertain: true })
     }
     return new Promise((resolve) => {
       const sinceMs = this.#options.environment.now()
@@ -94,7 +94,7 @@ export class EndRequests {
         deadlineMs: sinceMs + timeoutMs,
         failureCount: 0,
         isUncertain: false,
-        isAlone: false,
+        needsOwnCall: false,
         settle: (ended) => {
           this.#pending.delete(pending)
           resolve(ended)
@@ -107,7 +107,7 @@ export class EndRequests {
 
   /** Settles all pending requests with `error`, as uncertain. */
   close(error: StratalogError): void {
-    this.#closed = error
+    this.#closedError = error
     for (const { settle } of [...this.#pending]) settle({ error, next: null, isUncertain: true })
   }
 
@@ -115,7 +115,7 @@ export class EndRequests {
     if (!this.#pending.has(pending)) return
     let queue = this.#queues.get(coordinatorId)
     if (queue === undefined) {
-      queue = { coordinatorId, waiting: [], callCount: 0, isFlushDue: false }
+      queue = { coordinatorId, waiting: [], inFlightCallCount: 0, isFlushScheduled: false }
       this.#queues.set(coordinatorId, queue)
     }
     queue.waiting.push(pending)
@@ -123,14 +123,14 @@ export class EndRequests {
   }
 
   #scheduleFlush(queue: CoordinatorQueue): void {
-    if (queue.isFlushDue || queue.callCount >= CALLS_MAX) return
+    if (queue.isFlushScheduled || queue.inFlightCallCount >= CALLS_MAX) return
     if (queue.waiting.length === 0) {
-      if (queue.callCount === 0) this.#queues.delete(queue.coordinatorId)
+      if (queue.inFlightCallCount === 0) this.#queues.delete(queue.coordinatorId)
       return
     }
-    queue.isFlushDue = true
+    queue.isFlushScheduled = true
     this.#options.environment.soon(() => {
-      queue.isFlushDue = false
+      queue.isFlushScheduled = false
       queue.waiting = queue.waiting.filter((each) => this.#pending.has(each))
       const due = takeNextRequests(queue)
       if (due.length > 0) void this.#send(queue, due)
@@ -144,7 +144,7 @@ export class EndRequests {
     const remainingMs = Math.max(...due.map(({ deadlineMs }) => deadlineMs)) - environment.now()
     const timeoutMs = Math.min(coordinatorId === null ? ANY_BROKER_TIMEOUT_MS : COORDINATOR_TIMEOUT_MS, remainingMs)
     const requests = due.map(({ request }) => request)
-    queue.callCount++
+    queue.inFlightCallCount++
     try {
       const results = await calls.end(requests, coordinatorId, Math.max(1, Math.ceil(timeoutMs)))
       this.#lastResponseMs = environment.now()
@@ -152,7 +152,7 @@ export class EndRequests {
     } catch (thrown) {
       this.#onCallFailed(due, asStratalogError(thrown))
     } finally {
-      queue.callCount--
+      queue.inFlightCallCount--
       this.#scheduleFlush(queue)
     }
   }
@@ -177,7 +177,7 @@ export class EndRequests {
       }
     } else if (due.length > 1 && error.code !== 'CLIENT_CLOSED') {
       for (const pending of due) {
-        pending.isAlone = true
+        pending.needsOwnCall = true
         this.#add(pending, null)
       }
     } else {
@@ -205,11 +205,11 @@ function isTransient(error: StratalogError): boolean {
 function takeNextRequests(queue: CoordinatorQueue): PendingEnd[] {
   let count = 0
   let partitionCount = 0
-  for (const { request, isAlone } of queue.waiting) {
+  for (const { request, needsOwnCall } of queue.waiting) {
     partitionCount += request.partitions.length
-    if (count > 0 && (isAlone || count >= REQUESTS_PER_CALL_MAX || partitionCount > PARTITIONS_MAX)) break
+    if (count > 0 && (needsOwnCall || count >= REQUESTS_PER_CALL_MAX || partitionCount > PARTITIONS_MAX)) break
     count++
-    if (isAlone) break
+    if (needsOwnCall) break
   }
   return queue.waiting.splice(0, count)
 }

@@ -36,7 +36,7 @@ export class HeldRecords {
 
   /** Removes and returns all batches, in order within each partition. Errors: SERIALIZATION_FAILED. */
   async takeEncoded(): Promise<EncodedBatch[]> {
-    const batches = this.#take()
+    const batches = this.#takeAll()
     if (!this.#pool.compresses) return batches.map((batch) => this.#finish(batch, batch.builder.buildSync()))
     try {
       return await Promise.all(batches.map(async (batch) => this.#finish(batch, await batch.builder.build())))
@@ -46,10 +46,10 @@ export class HeldRecords {
   }
 
   drop(): void {
-    for (const { builder } of this.#take()) this.#pool.release(builder)
+    for (const { builder } of this.#takeAll()) this.#pool.release(builder)
   }
 
-  #take(): HeldBatch[] {
+  #takeAll(): HeldBatch[] {
     const batches = this.#batches
     this.#batches = []
     this.#open.clear()

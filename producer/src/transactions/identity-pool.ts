@@ -30,8 +30,8 @@ interface IdleIdentity {
 }
 
 interface Waiter {
-  readonly take: (identity: TransactionIdentity) => void
-  readonly refuse: (error: StratalogError) => void
+  readonly grant: (identity: TransactionIdentity) => void
+  readonly fail: (error: StratalogError) => void
 }
 
 /** The identities for one timeout value. */
@@ -66,19 +66,19 @@ export class IdentityPool {
       if (idle.sinceMs > oldestMs) return Promise.resolve(idle.identity)
     }
     return new Promise((resolve, reject) => {
-      let stop = (): void => {}
+      let removeAbortListener = (): void => {}
       const waiter: Waiter = {
-        take: (identity) => {
-          stop()
+        grant: (identity) => {
+          removeAbortListener()
           resolve(identity)
         },
-        refuse: (error) => {
-          stop()
+        fail: (error) => {
+          removeAbortListener()
           reject(error)
         },
       }
       bucket.waiters.push(waiter)
-      stop = onAbort(signal, (error) => {
+      removeAbortListener = onAbort(signal, (error) => {
         bucket.waiters = bucket.waiters.filter((other) => other !== waiter)
         reject(error)
       })
@@ -89,7 +89,7 @@ export class IdentityPool {
   put(identity: TransactionIdentity): void {
     const bucket = this.#bucket(identity.timeoutMs)
     const waiter = bucket.waiters.shift()
-    if (waiter !== undefined) waiter.take(identity)
+    if (waiter !== undefined) waiter.grant(identity)
     else if (bucket.idle.length < IDLE_COUNT_MAX)
       bucket.idle.push({ identity, sinceMs: this.#options.environment.now() })
   }
@@ -120,7 +120,7 @@ export class IdentityPool {
     bucket.isRequesting = true
     const waitMs = backoffDelayMs(bucket.failureCount, RETRY_BACKOFF, this.#options.environment.random)
     const call = (): void => {
-      void this.#call(bucket).then(() => {
+      void this.#fetchIdentities(bucket).then(() => {
         bucket.isRequesting = false
         this.#requestIdentities(bucket)
       })
@@ -129,7 +129,7 @@ export class IdentityPool {
     else this.#options.environment.after(waitMs, call)
   }
 
-  async #call(bucket: Bucket): Promise<void> {
+  async #fetchIdentities(bucket: Bucket): Promise<void> {
     const { calls, logger } = this.#options
     if (bucket.waiters.length === 0) return
     try {
@@ -145,7 +145,7 @@ export class IdentityPool {
       if (error.retriable || error.code === 'UNKNOWN_SERVER_ERROR') return
       const { waiters } = bucket
       bucket.waiters = []
-      for (const waiter of waiters) waiter.refuse(error)
+      for (const waiter of waiters) waiter.fail(error)
     }
   }
 }

@@ -17,8 +17,8 @@ import { lookUpTopic, type TopicLookup } from './topic-lookup.ts'
 /** The interface through which a handler sends its output records. */
 export interface Outputs<K = Bytes, V = Bytes> {
   /**
-   * Resolves when the record is accepted, which is immediate if its topic is known. Errors: those of `producer.send`;
-   * INVALID_REQUEST after the handler has returned.
+   * Resolves when the record is accepted, which is immediate if its topic is known.
+   * Errors: the same as for `producer.send`; INVALID_REQUEST after the handler has returned.
    */
   send(record: ProducerRecord<K, V>): Promise<void>
   sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void>
@@ -27,7 +27,7 @@ export interface Outputs<K = Bytes, V = Bytes> {
   /**
    * Called when the handler has returned. Returns `null` if all records are accepted, or else a promise that resolves
    * when they are.
-   * Errors: that of the first failed call, even if the handler caught it.
+   * Rejects with the error of the first failed call, even if the handler caught that error.
    */
   end(): Promise<void> | null
 }
@@ -113,7 +113,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
 
   #send(record: ProducerRecord<K, V>): Promise<void> {
     try {
-      this.#check()
+      this.#checkOpen()
       const { preparer, environment } = this.#context
       return this.#acceptCopy(record.topic, preparer.prepare(record, environment.now()))
     } catch (error) {
@@ -125,7 +125,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     return Promise.reject(this.#phase === 'open' ? this.#calls.fail(thrown) : errorOf(thrown))
   }
 
-  #check(): void {
+  #checkOpen(): void {
     if (this.#phase === 'open') return
     throw new StratalogError('INVALID_REQUEST', 'a record was sent after the handler had ended', {
       hint: 'Await every call on tx inside the handler.',
@@ -172,14 +172,14 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
 
 function copyOf(record: PreparedRecord): PreparedRecord {
   const { key, value, headers } = record
-  return { ...record, key: bytesOf(key), value: bytesOf(value), headers: headers?.map(headerOf) }
+  return { ...record, key: copyBytes(key), value: copyBytes(value), headers: headers?.map(copyHeader) }
 }
 
-function headerOf({ key, value }: RecordHeaderInput): RecordHeaderInput {
-  return { key, value: bytesOf(value) }
+function copyHeader({ key, value }: RecordHeaderInput): RecordHeaderInput {
+  return { key, value: copyBytes(value) }
 }
 
-function bytesOf(bytes: RecordBytes): RecordBytes {
+function copyBytes(bytes: RecordBytes): RecordBytes {
   return bytes === null || typeof bytes === 'string' ? bytes : Buffer.from(bytes)
 }
 

@@ -12,7 +12,7 @@ export interface OffsetSource<Items = never> {
 
 /** A job from `queue.take` or `queue.run`. */
 export interface JobSource {
-  /** Errors: JOB_ENDED. */
+  /** Returns the job's acknowledgement, for a transaction to commit. Errors: JOB_ENDED. */
   readonly transactionJob: () => TransactionOffsets
 }
 

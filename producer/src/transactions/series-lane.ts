@@ -61,6 +61,7 @@ export class SeriesLane<Input extends LaneInput> {
     return this.readyCount > 0 ? this.#inputs[this.#takenCount] : undefined
   }
 
+  /** Marks the first ready input as taken. */
   take(): void {
     this.#takenCount++
   }
@@ -69,18 +70,19 @@ export class SeriesLane<Input extends LaneInput> {
    * Excludes the inputs from this number on, so that they are never committed. Taken inputs are not excluded.
    * @returns the excluded inputs that are finished.
    */
-  endAt(number: number): Input[] {
+  excludeFrom(number: number): Input[] {
     if (number >= this.#endNumber) return []
     this.#endNumber = number
     return this.#removeExcluded()
   }
 
-  lose(): Input[] {
-    return this.endAt(0)
+  /** Excludes all inputs that are not taken. Returns those of them that are finished. */
+  excludeAll(): Input[] {
+    return this.excludeFrom(0)
   }
 
   /** Called when the taken inputs have been committed. */
-  committed(): void {
+  onCommitted(): void {
     this.#inputs.splice(0, this.#takenCount)
     this.#finishedCount -= this.#takenCount
     this.#takenCount = 0
@@ -88,14 +90,14 @@ export class SeriesLane<Input extends LaneInput> {
 
   /**
    * Returns the taken inputs to the lane after a failed commit; some may no longer be finished.
-   * @returns finished inputs that will never be committed because the lane was lost.
+   * @returns finished inputs that will never be committed because they were excluded in the meantime.
    */
-  returned(): Input[] {
+  onCommitFailed(): Input[] {
     this.#takenCount = 0
-    const cut = this.#removeExcluded()
+    const excluded = this.#removeExcluded()
     this.#finishedCount = 0
     this.advance()
-    return cut
+    return excluded
   }
 
   #removeExcluded(): Input[] {

@@ -10,7 +10,7 @@ export interface TopicLookup {
   readonly environment: Pick<SenderEnvironment, 'now' | 'after' | 'random'>
 }
 
-/** Retries retriable errors until the delivery timeout. Errors: the last error; the signal's reason. */
+/** Fetches a topic's metadata, retrying until the delivery timeout. Errors: the last error; the signal's reason. */
 export async function lookUpTopic(lookup: TopicLookup, name: string, signal: AbortSignal): Promise<TopicMetadata> {
   const { topics, config, environment } = lookup
   const deadlineMs = environment.now() + config.deliveryTimeoutMs

@@ -35,11 +35,11 @@ const NOT_OWNED_ERRORS: ReadonlySet<ErrorName> = new Set([
 ] as const)
 
 /** The error of a transaction that could not be written, and so is not committed. */
-export function notCommitted(cause: StratalogError): StratalogError {
+export function notCommittedError(cause: StratalogError): StratalogError {
   const { code, message } = cause
-  if (code === 'LOCK_LOST') return fenced('another worker may hold one of its jobs', cause)
+  if (code === 'LOCK_LOST') return fencedError('another worker may hold one of its jobs', cause)
   if (NOT_OWNED_ERRORS.has(code))
-    return fenced('another member of the group has taken over its input partitions', cause)
+    return fencedError('another member of the group has taken over its input partitions', cause)
   if (code !== 'DELIVERY_TIMED_OUT') return cause
   const hint =
     'Nothing was committed, so run the transaction again. See the cause, or raise deliveryTimeoutMs to tolerate longer outages.'
@@ -50,11 +50,11 @@ export function notCommitted(cause: StratalogError): StratalogError {
   })
 }
 
-export function fenced(text: string, cause: StratalogError): StratalogError {
+export function fencedError(text: string, cause: StratalogError): StratalogError {
   return new StratalogError('TRANSACTION_FENCED', `${text}: ${cause.message}`, { ...topicPartitionOf(cause), cause })
 }
 
-export function abortedByCluster(cause: StratalogError): StratalogError {
+export function abortedByClusterError(cause: StratalogError): StratalogError {
   if (cause.code === 'TRANSACTION_ABORTED') return cause
   const text = `the cluster has aborted the transaction: ${cause.code}: ${cause.message}`
   return new StratalogError('TRANSACTION_ABORTED', text, { ...topicPartitionOf(cause), cause })

@@ -51,7 +51,7 @@ class NumberSeries {
         }),
       {},
     )
-    all.#series = await world.settle(opening)
+    all.#series = await world.runUntilSettled(opening)
     return all
   }
 
@@ -69,13 +69,13 @@ class NumberSeries {
   async handle(item: number, value: string = String(item)): Promise<void> {
     const input = this.inputs.get(item) ?? this.add(item)
     const tx = input.attempt()
-    await this.world.settle(tx.send({ topic: TOPIC, partition: 0, value }))
+    await this.world.runUntilSettled(tx.send({ topic: TOPIC, partition: 0, value }))
     await tx.end()
     input.finish()
   }
 
   async pass(ms: number): Promise<void> {
-    await this.world.settle(this.world.pause(ms))
+    await this.world.runUntilSettled(this.world.pause(ms))
   }
 }
 
@@ -113,7 +113,7 @@ describe('a series of transactions', () => {
     for (const item of [1, 2]) {
       const input = all.add(item)
       input.finish()
-      await all.world.settle(input.settled())
+      await all.world.runUntilSettled(input.settled())
     }
     assert.ok(beginningsMs[1]! - beginningsMs[0]! < 50, beginningsMs.join())
   })
@@ -122,7 +122,7 @@ describe('a series of transactions', () => {
     const all = await NumberSeries.open()
     const input = all.add(1)
     const first = input.attempt()
-    await all.world.settle(first.sendBatch([{ topic: TOPIC, value: '7' }]))
+    await all.world.runUntilSettled(first.sendBatch([{ topic: TOPIC, value: '7' }]))
     await all.handle(1)
     await all.pass(100)
     assert.equal(input.attemptCount, 2)
@@ -139,7 +139,7 @@ describe('a series of transactions', () => {
     all.inputs.get(2)!.drop()
     assert.deepEqual(all.dropped, [2, 3])
     for (const item of [1, 4, 5]) await all.handle(item)
-    await all.world.settle(all.series.end(1_000))
+    await all.world.runUntilSettled(all.series.end(1_000))
     assert.deepEqual(all.dropped, [2, 3, 4])
     assert.deepEqual(
       all.committed.flat().toSorted((a, b) => a - b),
@@ -160,7 +160,7 @@ describe('a series of transactions', () => {
     all.inputs.get(5)!.finish()
     await all.pass(2_000)
     assert.equal(all.committed.flat().length, 20)
-    await all.world.rest()
+    await all.world.runUntilIdle()
     assert.deepEqual(
       all.world.committed[0],
       Array.from({ length: 20 }, (_, item) => item).filter((item) => item !== 5),
@@ -184,9 +184,9 @@ describe('a series of transactions', () => {
     assert.deepEqual(all.committed, [])
     isDown = false
     await all.handle(2)
-    await all.world.settle(all.series.end(1_000))
+    await all.world.runUntilSettled(all.series.end(1_000))
     assert.deepEqual(all.committed, [[1], [2]])
-    await all.world.rest()
+    await all.world.runUntilIdle()
     assert.deepEqual(all.world.committed[0], [1, 2])
   })
 
@@ -205,7 +205,7 @@ describe('a series of transactions', () => {
     await all.handle(1)
     await all.pass(2_000)
     assert.deepEqual(all.committed, [[1]])
-    await all.world.rest()
+    await all.world.runUntilIdle()
     assert.deepEqual(all.world.committed[0], [1])
   })
 
@@ -213,7 +213,7 @@ describe('a series of transactions', () => {
     const all = await NumberSeries.open()
     all.world.transactions.close()
     await all.handle(1)
-    await all.world.settle(all.series.end(1_000))
+    await all.world.runUntilSettled(all.series.end(1_000))
     assert.deepEqual([all.failures, all.dropped, all.committed], [['CLIENT_CLOSED'], [1], []])
   })
 
@@ -227,7 +227,7 @@ describe('a series of transactions', () => {
     })
     await all.handle(1)
     const startMs = all.world.time.nowMs
-    await all.world.settle(all.series.end(1_000))
+    await all.world.runUntilSettled(all.series.end(1_000))
     assert.ok(all.world.time.nowMs - startMs < 1_500)
     assert.deepEqual([all.dropped, all.committed, all.failures], [[1], [], []])
   })
@@ -241,7 +241,10 @@ describe('the memory of a series', () => {
     const input = all.add(1)
     const tx = input.attempt()
     const sending = Array.from({ length: 40_000 }, () => tx.send({ topic: TOPIC, value: LARGE }))
-    await assert.rejects(all.world.settle(Promise.all(sending)), { code: 'RECORD_TOO_LARGE', message: /bufferMemory/ })
+    await assert.rejects(all.world.runUntilSettled(Promise.all(sending)), {
+      code: 'RECORD_TOO_LARGE',
+      message: /bufferMemory/,
+    })
     await assert.rejects(async () => await tx.end(), { code: 'RECORD_TOO_LARGE' })
     // Nothing that could be committed makes room: other handlers must not wait for it.
     assert.equal(all.series.isFull, false)

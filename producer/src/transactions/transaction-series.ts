@@ -21,6 +21,7 @@ import { TransactionOutcomeError } from './transaction-errors.ts'
 export interface TransactionSeries<K, V, Item> {
   /** Whether too many outputs are waiting for a transaction. No further handler should start until that changes. */
   readonly isFull: boolean
+  /** Resolves when inputs are next committed or dropped, which may change `isFull`. */
   changed(): Promise<void>
   /**
    * Adds an input to a lane.
@@ -75,7 +76,7 @@ export interface SeriesOptions<Item> {
 }
 
 export interface SeriesContext<K, V> extends Omit<OutputsContext<K, V>, 'signal' | 'account'> {
-  /** One transaction. Errors: those of `producer.transaction`. */
+  /** Commits the records and offsets in one transaction. Errors: the same as for `producer.transaction`. */
   readonly commit: (
     records: readonly OutputRecord[],
     offsets: TransactionOffsets,
@@ -89,7 +90,7 @@ export interface SeriesContext<K, V> extends Omit<OutputsContext<K, V>, 'signal'
 }
 
 /** Time between the starts of two transactions. */
-const INTERVAL_MS = 50
+const COMMIT_INTERVAL_MS = 50
 /** With this many finished inputs, a transaction starts without waiting for the interval. */
 const READY_COUNT_MAX = 500
 /** Maximum bytes of outputs that wait for a transaction. One transaction commits at most half of this amount. */
@@ -132,7 +133,7 @@ class Input<K, V, Item> implements SeriesInput<K, V> {
   }
 
   finish(): void {
-    if (this.state === 'open') this.#series.finished(this)
+    if (this.state === 'open') this.#series.markFinished(this)
   }
 
   drop(): void {
@@ -160,7 +161,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   readonly #laneOf = new WeakMap<object, SeriesLane<Input<K, V, Item>>>()
   /** The lanes that have inputs. The next transaction starts with the first. */
   readonly #lanes = new Set<SeriesLane<Input<K, V, Item>>>()
-  readonly #bytesMax: number
+  readonly #waitingBytesMax: number
   #waitingBytes = 0
   #nextNumber = 1
   #unsettledCount = 0
@@ -175,14 +176,14 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   #lastStartMs = Number.NEGATIVE_INFINITY
   #failureCount = 0
   /** The earliest start of the next transaction, which enforces the backoff after a failure. */
-  #earliestMs = Number.NEGATIVE_INFINITY
+  #earliestStartMs = Number.NEGATIVE_INFINITY
   #timer: { readonly dueMs: number; readonly cancel: () => void } | null = null
   #waiters: (() => void)[] = []
 
   constructor(context: SeriesContext<K, V>, options: SeriesOptions<Item>) {
     this.#context = context
     this.#options = options
-    this.#bytesMax = Math.min(WAITING_BYTES_MAX, context.bytesMax / 2)
+    this.#waitingBytesMax = Math.min(WAITING_BYTES_MAX, context.bytesMax / 2)
     const account = (bytes: number): void => {
       this.#waitingBytes += bytes
     }
@@ -192,7 +193,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   get isFull(): boolean {
     // Report full only if a transaction can free memory. Otherwise handlers must keep starting, because the input that
     // blocks all others may not have started yet.
-    return this.#waitingBytes >= this.#bytesMax && (this.#isCommitting || this.#readyCount > 0)
+    return this.#waitingBytes >= this.#waitingBytesMax && (this.#isCommitting || this.#readyCount > 0)
   }
 
   changed(): Promise<void> {
@@ -214,7 +215,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
 
   lose(lane: object): void {
     const inputs = this.#laneOf.get(lane)
-    if (inputs !== undefined) this.#drop(inputs.lose())
+    if (inputs !== undefined) this.#drop(inputs.excludeAll())
   }
 
   async end(timeoutMs: number): Promise<void> {
@@ -240,7 +241,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   /** Marks an input as finished, or drops it if its lane can no longer commit it. Called by Input. */
-  finished(input: Input<K, V, Item>): void {
+  markFinished(input: Input<K, V, Item>): void {
     const { lane } = input
     if (!lane.accepts(input)) {
       this.#drop([input])
@@ -253,7 +254,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
 
   /** Drops an input and the later inputs of its lane. Called by Input. */
   abandon(input: Input<K, V, Item>): void {
-    this.#drop([input, ...input.lane.endAt(input.number)])
+    this.#drop([input, ...input.lane.excludeFrom(input.number)])
   }
 
   #drop(inputs: readonly Input<K, V, Item>[]): void {
@@ -262,14 +263,15 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       this.#unsettledCount--
       this.#options.onDropped(input.item)
     }
-    this.#recount()
+    this.#onLanesChanged()
   }
 
   #dropAll(): void {
-    this.#drop([...this.#lanes].flatMap((lane) => lane.lose()))
+    this.#drop([...this.#lanes].flatMap((lane) => lane.excludeAll()))
   }
 
-  #recount(): void {
+  /** Recounts the ready inputs, removes empty lanes, and wakes the callers of `changed`. */
+  #onLanesChanged(): void {
     this.#readyCount = 0
     for (const lane of this.#lanes) {
       if (lane.isEmpty) this.#lanes.delete(lane)
@@ -288,7 +290,9 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       this.#inputCountMax < Number.POSITIVE_INFINITY ||
       this.#readyCount >= READY_COUNT_MAX ||
       this.isFull
-    const dueMs = isDue ? this.#earliestMs : Math.max(this.#earliestMs, this.#lastStartMs + INTERVAL_MS)
+    const dueMs = isDue
+      ? this.#earliestStartMs
+      : Math.max(this.#earliestStartMs, this.#lastStartMs + COMMIT_INTERVAL_MS)
     if (this.#timer !== null) {
       if (this.#timer.dueMs <= dueMs) return
       this.#timer.cancel()
@@ -302,7 +306,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   async #commit(): Promise<void> {
-    const inputs = this.#take()
+    const inputs = this.#takeReadyInputs()
     if (inputs.length === 0) return
     this.#isCommitting = true
     this.#isAwaited = false
@@ -314,7 +318,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     this.#scheduleCommit()
   }
 
-  #take(): Input<K, V, Item>[] {
+  #takeReadyInputs(): Input<K, V, Item>[] {
     const taken: Input<K, V, Item>[] = []
     let bytes = 0
     for (const lane of [...this.#lanes]) {
@@ -323,7 +327,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       this.#lanes.add(lane)
       for (let input = lane.peek(); input !== undefined; input = lane.peek()) {
         bytes += input.outputs?.bytes ?? 0
-        if (taken.length > 0 && (taken.length >= this.#inputCountMax || bytes > this.#bytesMax / 2)) return taken
+        if (taken.length > 0 && (taken.length >= this.#inputCountMax || bytes > this.#waitingBytesMax / 2)) return taken
         lane.take()
         taken.push(input)
       }
@@ -333,8 +337,8 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
 
   /**
    * Commits the inputs.
-   * @returns `null` on success. After an error nothing is committed, except that TRANSACTION_OUTCOME_UNKNOWN leaves it
-   * open.
+   * @returns `null` on success. After an error nothing is committed, except that with TRANSACTION_OUTCOME_UNKNOWN
+   * the inputs may be committed.
    */
   async #write(inputs: readonly Input<K, V, Item>[]): Promise<StratalogError | null> {
     const { commit, environment } = this.#context
@@ -367,25 +371,25 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     this.#failureCount = 0
     if (this.#inputCountMax < READY_COUNT_MAX) this.#inputCountMax *= 2
     else this.#inputCountMax = Number.POSITIVE_INFINITY
-    for (const lane of new Set(inputs.map((input) => input.lane))) lane.committed()
+    for (const lane of new Set(inputs.map((input) => input.lane))) lane.onCommitted()
     for (const input of inputs) input.settle()
     this.#unsettledCount -= inputs.length
-    this.#recount()
+    this.#onLanesChanged()
   }
 
   #onFailure(inputs: readonly Input<K, V, Item>[], error: StratalogError): void {
     const { environment, onRetry } = this.#context
-    const kind = this.#abortController.signal.aborted ? 'abandoned' : kindOf(error)
+    const kind = this.#abortController.signal.aborted ? 'abandoned' : classifyFailure(error)
     const rejected = kind === 'rejected' && inputs.length === 1 ? inputs[0]! : null
     if (rejected !== null) rejected.state = 'open'
     if (kind === 'fatal') this.#options.onFailed(error)
-    this.#drop([...new Set(inputs.map(({ lane }) => lane))].flatMap((lane) => lane.returned()))
+    this.#drop([...new Set(inputs.map(({ lane }) => lane))].flatMap((lane) => lane.onCommitFailed()))
     if (kind === 'fatal' || kind === 'abandoned') this.#dropAll()
     else if (rejected !== null) this.#options.onRefused(rejected.item, error)
     else if (kind === 'rejected') this.#inputCountMax = Math.ceil(inputs.length / 2)
     else if (inputs.some(({ isFinished }) => isFinished)) {
       this.#failureCount++
-      this.#earliestMs = environment.now() + backoffDelayMs(this.#failureCount, BACKOFF, environment.random)
+      this.#earliestStartMs = environment.now() + backoffDelayMs(this.#failureCount, BACKOFF, environment.random)
       onRetry(error, this.#failureCount)
     }
   }
@@ -395,7 +399,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
  * Classifies a failed commit. `transient`: the same inputs can be retried. `rejected`: the cluster rejects some of
  * their records. `fatal`: the series cannot continue.
  */
-function kindOf(error: StratalogError): 'transient' | 'rejected' | 'fatal' {
+function classifyFailure(error: StratalogError): 'transient' | 'rejected' | 'fatal' {
   if (error instanceof TransactionOutcomeError || error.code === 'CLIENT_CLOSED') return 'fatal'
   if (error.retriable || TRANSIENT_ERRORS.has(error.code)) return 'transient'
   return error.topic === null ? 'fatal' : 'rejected'

@@ -34,7 +34,7 @@ import type { IdentityPool } from './identity-pool.ts'
 import type { OutputRecord } from './input-outputs.ts'
 import type { JobSource, OffsetSource, TransactionOffsets } from './offset-source.ts'
 import { lookUpTopic, type TopicLookup } from './topic-lookup.ts'
-import { abortedByCluster, notCommitted } from './transaction-errors.ts'
+import { abortedByClusterError, notCommittedError } from './transaction-errors.ts'
 import type { SeriesOptions, TransactionSeries } from './transaction-series.ts'
 import { untilVisible, type VisibleEnds, type WrittenEnd } from './visibility.ts'
 
@@ -43,7 +43,7 @@ export interface Transaction<K = Bytes, V = Bytes> {
   /**
    * Adds a record to the transaction. Resolves when it is accepted, which is immediate for the first 16 MiB. If any
    * call fails, nothing is committed.
-   * Errors: those of `producer.send`; TRANSACTION_ABORTED; INVALID_REQUEST after the callback has returned.
+   * Errors: the same as for `producer.send`; TRANSACTION_ABORTED; INVALID_REQUEST after the callback has returned.
    */
   send(record: ProducerRecord<K, V>): Promise<void>
   sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void>
@@ -103,7 +103,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   readonly #held: HeldRecords
   #heldBytes = 0
   readonly #offsets: TransactionOffsets[] = []
-  readonly #sticky = new Map<string, StickyPartition>()
+  readonly #stickyPartitions = new Map<string, StickyPartition>()
   #streaming: Streaming | null = null
   /** Whether the callback has returned or thrown. */
   #hasReturned = false
@@ -116,7 +116,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   /**
-   * Runs the callback and commits. Errors: any error that it throws; those of the Committer; the signal's reason.
+   * Runs the callback and commits. Rejects with the callback's error, a commit error, or the signal's reason.
    * @param waitsForVisibility whether to wait until the records are visible to consumers.
    */
   async run<T>(
@@ -126,7 +126,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   ): Promise<T> {
     const stopListening = onAbort(signal, (error) => this.cancel(error))
     try {
-      const result = await withAbort(this.#work(work), this.#abortController.signal)
+      const result = await withAbort(this.#runCallback(work), this.#abortController.signal)
       await this.#calls.allAccepted()
       throwIfAborted(this.#abortController.signal)
       if (this.#calls.failure !== null) throw this.#calls.failure
@@ -152,7 +152,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     }
   }
 
-  async #work<T>(work: (tx: Transaction<K, V>) => T | Promise<T>): Promise<T> {
+  async #runCallback<T>(work: (tx: Transaction<K, V>) => T | Promise<T>): Promise<T> {
     try {
       return await work(this)
     } finally {
@@ -177,7 +177,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   commitOffsets<Items>(subscription: OffsetSource<Items>, items?: NoInfer<Items>): Promise<void> {
-    return this.#commitWith('commitOffsets', () => {
+    return this.#addOffsets('commitOffsets', () => {
       if (typeof subscription?.transactionOffsets === 'function') return subscription.transactionOffsets(items)
       const text = 'commitOffsets takes a subscription of consumer.subscribe: only a group has offsets to commit'
       throw new StratalogError('INVALID_REQUEST', text)
@@ -185,20 +185,22 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   done(job: JobSource): Promise<void> {
-    return this.#commitWith('done', () => {
+    return this.#addOffsets('done', () => {
       if (typeof job?.transactionJob === 'function') return job.transactionJob()
       throw new StratalogError('INVALID_REQUEST', 'done takes a job that was taken from a queue')
     })
   }
 
-  #commitWith(method: string, offsetsOf: () => TransactionOffsets | null): Promise<void> {
+  #addOffsets(method: string, offsetsOf: () => TransactionOffsets | null): Promise<void> {
     try {
-      this.#check(method)
+      this.#checkOpen(method)
       const offsets = offsetsOf()
       if (offsets !== null) this.#offsets.push(offsets)
       return ACCEPTED
     } catch (error) {
-      return this.#withRejectionHandled(this.#rejectCall(error instanceof StratalogError ? notCommitted(error) : error))
+      return this.#withRejectionHandled(
+        this.#rejectCall(error instanceof StratalogError ? notCommittedError(error) : error),
+      )
     }
   }
 
@@ -206,8 +208,8 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     return this.#context.openSeries(options)
   }
 
-  /** Sends already prepared records and their offsets, for a series. Errors: those of `send`. */
-  async include(records: readonly OutputRecord[], offsets: TransactionOffsets): Promise<void> {
+  /** Sends already prepared records and their offsets, for a series. Errors: the same as for `send`. */
+  async sendPrepared(records: readonly OutputRecord[], offsets: TransactionOffsets): Promise<void> {
     this.#offsets.push(offsets)
     const acceptedMs = this.#context.writers.environment.now()
     for (const { topic, record } of records) {
@@ -227,7 +229,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
 
   #send(record: ProducerRecord<K, V>): Promise<void> {
     try {
-      this.#check('send')
+      this.#checkOpen('send')
       const { preparer, writers } = this.#context
       return this.#append(record.topic, preparer.prepare(record, writers.environment.now()))
     } catch (error) {
@@ -248,7 +250,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     return Promise.reject(this.#hasReturned ? errorOf(thrown) : this.#calls.fail(thrown))
   }
 
-  #check(method: string): void {
+  #checkOpen(method: string): void {
     throwIfAborted(this.#abortController.signal)
     if (this.#calls.failure !== null) throw this.#calls.failure
     if (this.#hasReturned) throw calledTooLateError(method)
@@ -337,11 +339,11 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     if (chosen !== null) return chosen
     if (key !== null) return partitionForKey(key, partitions.length)
     const bytesMax = this.#batchBytesMax(topic) - RECORD_BATCH_OVERHEAD_BYTES
-    let sticky = this.#sticky.get(name)
+    let sticky = this.#stickyPartitions.get(name)
     if (sticky === undefined) {
       const partition = Math.floor(this.#context.writers.environment.random() * partitions.length)
       sticky = { partition, bytesLeft: bytesMax }
-      this.#sticky.set(name, sticky)
+      this.#stickyPartitions.set(name, sticky)
     } else if (sticky.bytesLeft < recordBytes) {
       sticky.partition = (sticky.partition + 1) % partitions.length
       sticky.bytesLeft = bytesMax
@@ -359,5 +361,5 @@ function calledTooLateError(method: string): StratalogError {
 
 /** Returns the error for a streaming transaction that can accept no more records. */
 function streamingError(failure: StratalogError): StratalogError {
-  return STALE_IDENTITY_ERRORS.has(failure.code) ? abortedByCluster(failure) : notCommitted(failure)
+  return STALE_IDENTITY_ERRORS.has(failure.code) ? abortedByClusterError(failure) : notCommittedError(failure)
 }

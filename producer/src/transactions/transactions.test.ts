@@ -59,7 +59,7 @@ function offsetsOf(groupId: string, log: string[], error: ErrorName | null = nul
 describe('a transaction', () => {
   it('over several partitions is committed in all of them, and returns the result of its callback', async () => {
     const { world, endings } = watched()
-    const result = await world.settle(
+    const result = await world.runUntilSettled(
       world.transactions.run(async (tx) => {
         await everywhere(7)(tx)
         assert.deepEqual(
@@ -72,7 +72,7 @@ describe('a transaction', () => {
     assert.equal(result, 'done')
     const [ending] = endings.flat()
     assert.deepEqual([ending?.commit, ending?.partitions.length, ending?.groupIds], [true, 3, []])
-    await world.rest()
+    await world.runUntilIdle()
     assert.deepEqual(world.committed, [[7], [7], [7]])
     assert.equal(world.memory.heldBytes, 0)
   })
@@ -81,7 +81,7 @@ describe('a transaction', () => {
     const { world, endings, inits } = watched()
     for (const value of ['1', '2', '3']) {
       const run = world.transactions.run(async (tx) => await tx.send({ topic: TOPIC, key: 'k', value }), {})
-      await world.settle(run)
+      await world.runUntilSettled(run)
     }
     assert.deepEqual(world.committed.flat(), [1, 2, 3])
     assert.deepEqual([endings.length, inits.length], [0, 0])
@@ -89,7 +89,7 @@ describe('a transaction', () => {
 
   it('that does nothing makes no call', async () => {
     const { world, endings, inits } = watched()
-    assert.equal(await world.settle(world.transactions.run(() => 5, {})), 5)
+    assert.equal(await world.runUntilSettled(world.transactions.run(() => 5, {})), 5)
     assert.deepEqual([endings.length, inits.length], [0, 0])
   })
 
@@ -98,8 +98,8 @@ describe('a transaction', () => {
     const run = world.transactions.run(async (tx) => {
       for (const value of ['1', '2', '3', '4', '5']) await tx.send({ topic: TOPIC, partition: 0, value })
     }, {})
-    await world.settle(run)
-    await world.rest()
+    await world.runUntilSettled(run)
+    await world.runUntilIdle()
     assert.deepEqual(world.committed, [[1, 2, 3, 4, 5], [], []])
     assert.equal(endings.length, 1)
   })
@@ -111,8 +111,8 @@ describe('a transaction', () => {
       await everywhere(1)(tx)
       throw failure
     }, {})
-    await assert.rejects(world.settle(run), failure)
-    await world.rest()
+    await assert.rejects(world.runUntilSettled(run), failure)
+    await world.runUntilIdle()
     assert.deepEqual([...world.cluster.partitions.map(({ log }) => log.length), endings.length], [0, 0, 0, 0])
     assert.equal(world.memory.heldBytes, 0)
   })
@@ -123,9 +123,9 @@ describe('a transaction', () => {
       for (let value = 0; value < 60; value++) await tx.send({ topic: TOPIC, value: String(value).padStart(99, '0') })
       throw new Error('on purpose')
     }, {})
-    await assert.rejects(world.settle(run), /on purpose/)
-    await world.settle(world.transactions.idle())
-    await world.rest()
+    await assert.rejects(world.runUntilSettled(run), /on purpose/)
+    await world.runUntilSettled(world.transactions.idle())
+    await world.runUntilIdle()
     assert.ok(world.cluster.partitions.some(({ aborted }) => aborted.size > 0))
     assert.deepEqual(world.committed, [[], [], []])
     assert.deepEqual(
@@ -156,8 +156,8 @@ describe('a transaction', () => {
       await tx.commitOffsets(offsetsOf('g', log))
       await everywhere(1)(tx)
     }, {})
-    await world.settle(run)
-    await world.rest()
+    await world.runUntilSettled(run)
+    await world.runUntilIdle()
     assert.equal(runCount, 1)
     assert.deepEqual(world.committed, [[1], [1], [1]])
     assert.deepEqual(log, ['staged all with epoch 0', 'staged all with epoch 1', 'committed'])
@@ -167,7 +167,9 @@ describe('a transaction', () => {
     const { world } = watched({
       calls: () => ({ end: async () => [{ error: new StratalogError('PRODUCER_FENCED'), next: null }] }),
     })
-    await assert.rejects(world.settle(world.transactions.run(everywhere(1), {})), { code: 'TRANSACTION_FENCED' })
+    await assert.rejects(world.runUntilSettled(world.transactions.run(everywhere(1), {})), {
+      code: 'TRANSACTION_FENCED',
+    })
   })
 
   it('of unknown outcome is still atomic, and the error can query the outcome', async () => {
@@ -182,13 +184,15 @@ describe('a transaction', () => {
         },
       }),
     })
-    const error = await world.settle(world.transactions.run(everywhere(1), {}).catch((thrown: unknown) => thrown))
+    const error = await world.runUntilSettled(
+      world.transactions.run(everywhere(1), {}).catch((thrown: unknown) => thrown),
+    )
     assert.ok(error instanceof TransactionOutcomeError)
     assert.equal(error.code, 'TRANSACTION_OUTCOME_UNKNOWN')
-    await assert.rejects(world.settle(error.outcome()), { code: 'TRANSACTION_OUTCOME_UNKNOWN' })
+    await assert.rejects(world.runUntilSettled(error.outcome()), { code: 'TRANSACTION_OUTCOME_UNKNOWN' })
     isDown = false
-    assert.equal(await world.settle(error.outcome()), 'committed')
-    await world.rest()
+    assert.equal(await world.runUntilSettled(error.outcome()), 'committed')
+    await world.runUntilIdle()
     assert.deepEqual(world.committed, [[1], [1], [1]])
   })
 
@@ -205,8 +209,8 @@ describe('a transaction', () => {
       },
       { signal: controller.signal },
     )
-    await assert.rejects(world.settle(run), { code: 'CANCELLED' })
-    await world.rest()
+    await assert.rejects(world.runUntilSettled(run), { code: 'CANCELLED' })
+    await world.runUntilIdle()
     assert.deepEqual(world.committed, [[], [], []])
     assert.equal(world.memory.heldBytes, 0)
   })
@@ -216,8 +220,8 @@ describe('concurrent transactions', () => {
   it('have identities of their own, and end in few calls', async () => {
     const { world, endings, inits } = watched()
     const runs = Array.from({ length: 50 }, (_, value) => world.transactions.run(everywhere(value), {}))
-    await world.settle(Promise.all(runs))
-    await world.rest()
+    await world.runUntilSettled(Promise.all(runs))
+    await world.runUntilIdle()
     const all = Array.from({ length: 50 }, (_, value) => value)
     for (const committed of world.committed)
       assert.deepEqual(
@@ -230,7 +234,7 @@ describe('concurrent transactions', () => {
 
   it('reuse identities', async () => {
     const { world, inits } = watched()
-    for (let value = 0; value < 10; value++) await world.settle(world.transactions.run(everywhere(value), {}))
+    for (let value = 0; value < 10; value++) await world.runUntilSettled(world.transactions.run(everywhere(value), {}))
     assert.deepEqual(inits, [2])
   })
 })
@@ -239,7 +243,7 @@ describe('offsets in a transaction', () => {
   it('are committed with it', async () => {
     const { world, endings } = watched()
     const log: string[] = []
-    await world.settle(world.transactions.run((tx) => tx.commitOffsets(offsetsOf('g', log), 'one'), {}))
+    await world.runUntilSettled(world.transactions.run((tx) => tx.commitOffsets(offsetsOf('g', log), 'one'), {}))
     assert.deepEqual(log, ['staged one with epoch 0', 'committed'])
     assert.deepEqual(endings.flat()[0]?.groupIds, ['g'])
   })
@@ -251,8 +255,8 @@ describe('offsets in a transaction', () => {
       await tx.commitOffsets(offsetsOf('g', log, 'PARTITION_NOT_OWNED'))
       await everywhere(1)(tx)
     }, {})
-    await assert.rejects(world.settle(run), { code: 'TRANSACTION_FENCED' })
-    await world.settle(world.transactions.idle())
+    await assert.rejects(world.runUntilSettled(run), { code: 'TRANSACTION_FENCED' })
+    await world.runUntilSettled(world.transactions.idle())
     assert.deepEqual(log, ['staged all with epoch 0'])
     assert.deepEqual(
       endings.flat().map(({ commit }) => commit),
@@ -275,14 +279,14 @@ describe('misuse', () => {
       [(tx) => tx.commitOffsets({} as never), {}, /takes a subscription of consumer.subscribe/],
     ]
     for (const [work, options, message] of cases) {
-      await assert.rejects(world.settle(transactions.run(work as Work, options)), { message })
+      await assert.rejects(world.runUntilSettled(transactions.run(work as Work, options)), { message })
     }
   })
 
   it('after the function has returned is an error of the call', async () => {
     const { world } = watched()
     let late: Transaction<string, string> | undefined
-    await world.settle(
+    await world.runUntilSettled(
       world.transactions.run((tx) => {
         late = tx
       }, {}),
@@ -296,8 +300,8 @@ describe('misuse', () => {
       void tx.send({ topic: TOPIC, value: '1', partition: 9 })
       await tx.send({ topic: TOPIC, value: '2' }).catch(() => {})
     }, {})
-    await assert.rejects(world.settle(run), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
-    await world.rest()
+    await assert.rejects(world.runUntilSettled(run), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
+    await world.runUntilIdle()
     assert.deepEqual(world.committed, [[], [], []])
   })
 
@@ -308,7 +312,7 @@ describe('misuse', () => {
       await new Promise(() => {})
     }, {})
     run.catch(() => {})
-    await world.settle(world.pause(10))
+    await world.runUntilSettled(world.pause(10))
     world.transactions.close()
     await assert.rejects(run, { code: 'CLIENT_CLOSED' })
     assert.equal(world.memory.heldBytes, 0)

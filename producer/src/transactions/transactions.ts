@@ -69,7 +69,7 @@ export class Transactions<K, V> {
   readonly #endRequests: EndRequests
   readonly #atomicBatches: AtomicBatches
   readonly #running = new Map<OpenTransaction<K, V>, Promise<unknown>>()
-  #closed: StratalogError | null = null
+  #closedError: StratalogError | null = null
 
   constructor(options: TransactionsOptions<K, V>) {
     const { calls, environment, config, pool, drainRate, logger } = options
@@ -137,11 +137,11 @@ export class Transactions<K, V> {
     offsets: TransactionOffsets,
     signal: AbortSignal,
   ): Promise<void> {
-    if (this.#closed !== null) throw this.#closed
+    if (this.#closedError !== null) throw this.#closedError
     const transaction = new OpenTransaction(this.#context, TIMEOUT_MS.default)
     await this.#track(
       transaction,
-      transaction.run(() => transaction.include(records, offsets), signal),
+      transaction.run(() => transaction.sendPrepared(records, offsets), signal),
     )
   }
 
@@ -170,7 +170,7 @@ export class Transactions<K, V> {
     const text = 'the producer was closed before the transaction was committed'
     const hint = 'Close with a longer timeoutMs, or await the transactions first.'
     const error = new StratalogError('CLIENT_CLOSED', text, { hint })
-    this.#closed = error
+    this.#closedError = error
     for (const transaction of this.#running.keys()) transaction.cancel(error)
     this.#endRequests.close(error)
     this.#atomicBatches.close(error)

@@ -20,7 +20,7 @@ async function wait(
   }
   const environment = { after: (ms: number, callback: () => void) => time.after(ms, callback), random: seededRandom(1) }
   let isOver = false
-  const waiting = untilVisible(ENDS, { visibleEnds, environment: environment, signal }).then(() => {
+  const waiting = untilVisible(ENDS, { visibleEnds, environment, signal }).then(() => {
     isOver = true
   })
   for (let step = 0; step < 100 && !isOver; step++) {

@@ -24,16 +24,16 @@ export interface VisibilityOptions {
  * open transaction may block visibility for a long time.
  */
 const BACKOFF: BackoffOptions = { initialMs: 2, maxMs: 250 }
-const NOT_KNOWN = -1
+const UNKNOWN_OFFSET = -1
 
 /** Resolves when all the records are visible, or when the signal is aborted. Never rejects. */
 export async function untilVisible(ends: readonly WrittenEnd[], options: VisibilityOptions): Promise<void> {
   const { visibleEnds, environment, signal } = options
-  let due = ends
-  for (let attemptCount = 1; due.length > 0 && !signal.aborted; attemptCount++) {
-    const visible = await visibleEnds(due).catch(() => [])
-    due = due.filter(({ endOffset }, index) => endOffset > (visible[index] ?? NOT_KNOWN))
-    if (due.length === 0) return
+  let pendingEnds = ends
+  for (let attemptCount = 1; pendingEnds.length > 0 && !signal.aborted; attemptCount++) {
+    const visible = await visibleEnds(pendingEnds).catch(() => [])
+    pendingEnds = pendingEnds.filter(({ endOffset }, index) => endOffset > (visible[index] ?? UNKNOWN_OFFSET))
+    if (pendingEnds.length === 0) return
     await new Promise<void>((resolve) =>
       environment.after(backoffDelayMs(attemptCount, BACKOFF, environment.random), resolve),
     )
@@ -46,7 +46,7 @@ export function visibleEndsOf(client: Client): VisibleEnds {
     const results = await client.admin.listOffsets(queries)
     return results.map(({ error, visibleEnd }) => {
       if (error === null) return visibleEnd
-      return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? Number.POSITIVE_INFINITY : NOT_KNOWN
+      return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? Number.POSITIVE_INFINITY : UNKNOWN_OFFSET
     })
   }
 }

@@ -120,9 +120,9 @@ export class Client implements AsyncDisposable, RpcCaller {
    */
   readonly #unregisterFromTransport: () => void
   /** The broker that responded last, which is tried first. */
-  #preferred: BrokerAddress | null = null
+  #preferredBroker: BrokerAddress | null = null
   /** Brokers (`host:port`) whose last metadata response lacked a leader, least recently queried first. */
-  readonly #lackingLeaders = new Set<string>()
+  readonly #brokersLackingLeaders = new Set<string>()
   /** Brokers with overdue responses. */
   readonly #silentBrokers = new Set<string>()
 
@@ -163,7 +163,8 @@ export class Client implements AsyncDisposable, RpcCaller {
    * Without `broker`, the known brokers are tried in turn. The next one is tried when a broker is unreachable or slow
    * to connect. For calls that are safe to repeat, it is also tried when the connection breaks, or the broker is
    * shutting down or slow to respond.
-   * Errors: the broker's own; BROKER_NOT_AVAILABLE, NETWORK_EXCEPTION, REQUEST_TIMED_OUT, CANCELLED, CLIENT_CLOSED.
+   * Errors: any error that the broker returns; BROKER_NOT_AVAILABLE, NETWORK_EXCEPTION, REQUEST_TIMED_OUT, CANCELLED,
+   * CLIENT_CLOSED.
    */
   call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
@@ -180,8 +181,8 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 
   /**
-   * Opens a stream to a broker on the channel for `purpose`; connects in the background. Also for methods where only
-   * the broker streams: write the request, then `end()`.
+   * Opens a stream to a broker on the channel for `purpose`; connects in the background. For a server-streaming
+   * method, write the request and then call `end()`.
    *
    * @param handlers `onEnd` is called exactly once unless the caller closes the stream.
    * Throws CLIENT_CLOSED if the client is closed. All other errors go to `onEnd`.
@@ -207,12 +208,12 @@ export class Client implements AsyncDisposable, RpcCaller {
     return stream
   }
 
-  /** Opens a data connection with a ticket that the broker issued on a fetch stream. The caller closes it. */
+  /** Opens a data connection (a socket without gRPC) with a ticket from a fetch stream. The caller closes it. */
   openData(broker: BrokerAddress, ticket: Uint8Array, handlers: DataHandlers): DataConnection {
     return new DataConnection(broker, ticket, this.options, handlers)
   }
 
-  /** Like {@link openData}, but for a produce stream, whose owner writes to the socket. */
+  /** Like {@link openData}, but for a produce stream. Returns the socket, to which the stream's owner writes. */
   openDataSocket(broker: BrokerAddress, ticket: Uint8Array): Socket {
     return connectData(broker, ticket, this.options)
   }
@@ -223,7 +224,7 @@ export class Client implements AsyncDisposable, RpcCaller {
    * @param topic any topic that this client's user may describe.
    */
   followBrokers(topic: string): void {
-    if (this.options.transport === null) this.#brokerList.keep(topic)
+    if (this.options.transport === null) this.#brokerList.startRefreshing(topic)
   }
 
   /** Connects to a broker that will probably be needed soon; a failure is ignored. */
@@ -280,7 +281,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     request: RequestIn,
     options: ClientCallOptions,
   ): Promise<ResponseOut> {
-    const { broker: only, signal, timeoutMs = this.options.requestTimeoutMs } = options
+    const { broker: targetBroker, signal, timeoutMs = this.options.requestTimeoutMs } = options
     const abortController = new AbortController()
     const stopClosing = onAbort(this.#closing.signal, (error) => abortController.abort(error))
     const stopSignal = onAbort(signal, (error) => abortController.abort(error))
@@ -291,7 +292,7 @@ export class Client implements AsyncDisposable, RpcCaller {
       const isRepeatable = IDEMPOTENT_CALLS.has(method.path)
       const callBrokers = () =>
         callAnyBroker(
-          only === undefined ? this.#candidates() : [only],
+          targetBroker === undefined ? this.#candidates() : [targetBroker],
           (broker, attemptSignal, mayBegin) => {
             const remainingMs = deadlineMs - performance.now()
             return callOnce(this.#pool.get(broker, 'call'), method, request, remainingMs, attemptSignal, mayBegin)
@@ -308,10 +309,10 @@ export class Client implements AsyncDisposable, RpcCaller {
       const hasExpired =
         'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
       if (hasExpired) outcome = await callBrokers()
-      if (only === undefined && !abortController.signal.aborted) this.#noteOutcome(outcome, startedMs)
+      if (targetBroker === undefined && !abortController.signal.aborted) this.#trackOutage(outcome, startedMs)
       if ('error' in outcome) throw outcome.error
-      if (only === undefined && outcome.broker !== undefined) {
-        this.#preferred = outcome.broker
+      if (targetBroker === undefined && outcome.broker !== undefined) {
+        this.#preferredBroker = outcome.broker
         if (this.#silentBrokers.size > 0) this.#silentBrokers.delete(formatAddress(outcome.broker))
       }
       return outcome.response
@@ -321,9 +322,9 @@ export class Client implements AsyncDisposable, RpcCaller {
     }
   }
 
-  #noteOutcome(outcome: CallOutcome<unknown>, startedMs: number): void {
-    if ('response' in outcome || outcome.sent) this.#outages.reached()
-    else if (CONNECT_ERRORS.has(outcome.error.code)) this.#outages.unreachable(outcome.error, startedMs)
+  #trackOutage(outcome: CallOutcome<unknown>, startedMs: number): void {
+    if ('response' in outcome || outcome.sent) this.#outages.onReached()
+    else if (CONNECT_ERRORS.has(outcome.error.code)) this.#outages.onUnreachable(outcome.error, startedMs)
   }
 
   /**
@@ -332,16 +333,16 @@ export class Client implements AsyncDisposable, RpcCaller {
    * responses.
    */
   #candidates(): readonly BrokerAddress[] {
-    const preferred = this.#preferred === null ? [] : [this.#preferred]
+    const preferred = this.#preferredBroker === null ? [] : [this.#preferredBroker]
     const byName = new Map<string, BrokerAddress>()
     for (const broker of [...preferred, ...this.options.bootstrap, ...this.metadata.brokers]) {
       const name = formatAddress(broker)
       if (!byName.has(name)) byName.set(name, broker)
     }
-    for (const last of [this.#lackingLeaders, this.#silentBrokers]) {
-      for (const name of last) {
+    for (const demotedBrokers of [this.#brokersLackingLeaders, this.#silentBrokers]) {
+      for (const name of demotedBrokers) {
         const broker = byName.get(name)
-        if (broker === undefined || !byName.delete(name)) last.delete(name)
+        if (broker === undefined || !byName.delete(name)) demotedBrokers.delete(name)
         else byName.set(name, broker)
       }
     }
@@ -356,7 +357,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     const request = { topics: [...topics], partitions: [...partitions], ...(wait && { wait }) }
     const response = await this.call(MetadataService.describeTopics, request, { signal })
     const described = response.topics.map((topic) => [topic.name ?? '', toTopicMetadata(topic)] as const)
-    this.#noteLeaders(
+    this.#trackMissingLeaders(
       described.flatMap(([, topicOrError]) => (topicOrError instanceof StratalogError ? [] : [topicOrError])),
     )
     return {
@@ -369,12 +370,12 @@ export class Client implements AsyncDisposable, RpcCaller {
    * Tracks whether the responding broker knew all leaders. If it did not, it may be partitioned from the cluster, so
    * other brokers are tried first next time.
    */
-  #noteLeaders(topics: readonly TopicMetadata[]): void {
-    if (this.#preferred === null) return
-    const name = formatAddress(this.#preferred)
-    this.#lackingLeaders.delete(name)
+  #trackMissingLeaders(topics: readonly TopicMetadata[]): void {
+    if (this.#preferredBroker === null) return
+    const name = formatAddress(this.#preferredBroker)
+    this.#brokersLackingLeaders.delete(name)
     const isComplete = topics.every(({ partitions }) => partitions.every(({ leader }) => leader !== null))
-    if (!isComplete) this.#lackingLeaders.add(name)
+    if (!isComplete) this.#brokersLackingLeaders.add(name)
   }
 }
 

@@ -16,7 +16,7 @@ export interface CloseOptions {
 
 const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true }
 
-export interface ClosingTimeParts {
+export interface ClosingTimeCallbacks {
   /** Time since a broker last responded, in ms; 0 while they respond. */
   readonly silentMs: () => number
   /** Called once when the time limit expires, unless `end` was called first. */
@@ -25,8 +25,10 @@ export interface ClosingTimeParts {
 
 const DEFAULT_CLOSE_TIMEOUT_MS = 30_000
 const CLOSE_MS_MAX = 3_600_000
+/** Without an explicit timeout, closing ends early once no broker has responded for this long. */
 const OUTAGE_MS = 3_000
-const OUTAGE_MS_MIN = 1_000
+/** Closing lasts at least this long before an outage may end it. */
+const WAIT_MS_MIN = 1_000
 const CHECK_INTERVAL_MS = 100
 
 export function checkCloseTimeout(timeoutMs: number | undefined, name = 'timeoutMs'): number | undefined {
@@ -49,16 +51,16 @@ export function closeTimeoutOf(options: CloseOptions): number | undefined {
 }
 
 export class ClosingTime {
-  readonly #parts: ClosingTimeParts
+  readonly #callbacks: ClosingTimeCallbacks
   readonly #startedMs = performance.now()
-  readonly #endsInOutage: boolean
+  readonly #endsEarlyOnOutage: boolean
   readonly #timer: NodeJS.Timeout
   #endMs: number
   #isEnded = false
 
-  constructor(timeoutMs: number | undefined, parts: ClosingTimeParts) {
-    this.#parts = parts
-    this.#endsInOutage = timeoutMs === undefined
+  constructor(timeoutMs: number | undefined, callbacks: ClosingTimeCallbacks) {
+    this.#callbacks = callbacks
+    this.#endsEarlyOnOutage = timeoutMs === undefined
     this.#endMs = this.#startedMs + (timeoutMs ?? DEFAULT_CLOSE_TIMEOUT_MS)
     this.#timer = setInterval(() => afterReading(() => this.#check()), CHECK_INTERVAL_MS)
     if (timeoutMs === 0) queueMicrotask(() => this.#check())
@@ -79,12 +81,12 @@ export class ClosingTime {
   #check(): void {
     if (this.#isEnded || !this.#isDue()) return
     this.end()
-    this.#parts.onOver()
+    this.#callbacks.onOver()
   }
 
   #isDue(): boolean {
     const nowMs = performance.now()
     if (nowMs >= this.#endMs) return true
-    return this.#endsInOutage && nowMs - this.#startedMs >= OUTAGE_MS_MIN && this.#parts.silentMs() >= OUTAGE_MS
+    return this.#endsEarlyOnOutage && nowMs - this.#startedMs >= WAIT_MS_MIN && this.#callbacks.silentMs() >= OUTAGE_MS
   }
 }

@@ -13,7 +13,7 @@ const PAUSE_MS = 100
 /** A deadline that fires late is extended once, by at most this long. */
 const GRACE_MS_MAX = 1_000
 
-/** Calls back when the bytes in the sockets have been read and processed. Returns a function that cancels it. */
+/** Calls back after the data waiting in sockets has been read and processed. Returns a function that cancels it. */
 export function afterReading(callback: () => void): () => void {
   let turns = 0
   const turn = (): void => {

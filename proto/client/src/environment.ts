@@ -16,17 +16,17 @@ export interface ClusterAccess {
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** The value of STRATALOG_TLS_CA that selects Node's default CAs. */
-const SYSTEM = 'system'
+const SYSTEM_CA = 'system'
 
 /**
- * Reads the files immediately, and the token file again whenever the token expires. Errors: INVALID_CONFIG naming the
- * variable.
+ * Builds client options from the environment. Files are read immediately, except for the token file, which is read
+ * whenever a new token is needed. Errors: INVALID_CONFIG naming the variable.
  */
 export function accessFromEnvironment(environment: Environment): ClusterAccess {
   const { STRATALOG_BOOTSTRAP: bootstrap, STRATALOG_TLS_SERVER_NAME: serverName } = environment
   const [ca, cert, key] = ['CA', 'CERT', 'KEY'].map((name) => pemOf(`STRATALOG_TLS_${name}`, environment))
   const tls = {
-    ...(ca && ca !== SYSTEM ? { ca } : {}),
+    ...(ca && ca !== SYSTEM_CA ? { ca } : {}),
     ...(cert ? { cert } : {}),
     ...(key ? { key } : {}),
     ...(serverName ? { serverName } : {}),
@@ -42,7 +42,7 @@ export function accessFromEnvironment(environment: Environment): ClusterAccess {
 /** Returns the variable's PEM text. Its value is either the text itself or the path of a file that contains it. */
 function pemOf(variable: string, environment: Environment): string | undefined {
   const value = environment[variable]
-  return !value || value === SYSTEM || value.includes('-----BEGIN') ? value : textOf(variable, value)
+  return !value || value === SYSTEM_CA || value.includes('-----BEGIN') ? value : readVariableFile(variable, value)
 }
 
 function credentialsOf(environment: Environment): Credentials | CredentialsProvider | null {
@@ -53,12 +53,12 @@ function credentialsOf(environment: Environment): Credentials | CredentialsProvi
     STRATALOG_TOKEN: token,
     STRATALOG_TOKEN_FILE: tokenFile,
   } = environment
-  if (tokenFile) return () => ({ token: textOf('STRATALOG_TOKEN_FILE', tokenFile).trim() })
+  if (tokenFile) return () => ({ token: readVariableFile('STRATALOG_TOKEN_FILE', tokenFile).trim() })
   if (token) return { token }
   if (!user) return null
   if (password) return { user, password }
   if (passwordFile) {
-    return { user, password: textOf('STRATALOG_PASSWORD_FILE', passwordFile).replace(/\r?\n$/, '') }
+    return { user, password: readVariableFile('STRATALOG_PASSWORD_FILE', passwordFile).replace(/\r?\n$/, '') }
   }
   throw new StratalogError(
     'INVALID_CONFIG',
@@ -69,7 +69,7 @@ function credentialsOf(environment: Environment): Credentials | CredentialsProvi
   )
 }
 
-function textOf(variable: string, path: string): string {
+function readVariableFile(variable: string, path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch (cause) {

@@ -79,11 +79,11 @@ export interface GroupMemberDescription {
   /** Empty = a dynamic member. */
   readonly instanceId: string
   readonly clientId: string
-  /** The address that it connected from. */
+  /** The address that the member connected from. */
   readonly address: string
   readonly rack: string
   readonly memberEpoch: number
-  /** The epoch that it is moving to. */
+  /** The epoch of the member's target assignment. */
   readonly targetEpoch: number
   readonly subscription: GroupMemberSubscription
   /** Partitions that it owns. */

@@ -1,7 +1,7 @@
 /** Whether a tracing channel has subscribers, on every supported Node version. */
 import type { TracingChannel } from 'node:diagnostics_channel'
 
-/** A tracing channel has its own `hasSubscribers` only from Node 20.13 on. */
+/** Checks each of the five event channels, because `TracingChannel.hasSubscribers` exists only since Node 20.13. */
 export function isTraced<Store, Context extends object>(channel: TracingChannel<Store, Context>): boolean {
   const { start, end, asyncStart, asyncEnd, error } = channel
   return (

@@ -60,8 +60,8 @@ export class MetadataCache {
   readonly #errors = new Map<string, StratalogError>()
   readonly #listeners = new Set<(topic: string) => void>()
   #brokers: readonly BrokerAddress[] = []
-  #running: Promise<void> | null = null
-  #next: { readonly wanted: RequestedPartitions; readonly done: Promise<void> } | null = null
+  #inFlightRefresh: Promise<void> | null = null
+  #nextRefresh: { readonly wanted: RequestedPartitions; readonly done: Promise<void> } | null = null
   #failureCount = 0
 
   constructor(describe: DescribeTopics, random: () => number = Math.random) {
@@ -91,7 +91,7 @@ export class MetadataCache {
 
   /**
    * Returns the topic's metadata, and fetches it if it is not cached.
-   * Errors: the broker's, such as UNKNOWN_TOPIC_OR_PARTITION; network errors.
+   * Errors: broker errors, such as UNKNOWN_TOPIC_OR_PARTITION; network errors.
    */
   async topic(name: string, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<TopicMetadata> {
     throwIfAborted(options.signal)
@@ -123,14 +123,14 @@ export class MetadataCache {
   }
 
   /**
-   * Resolves after a response to a request that started after this call. Topics that fail are removed. Errors: network
-   * errors.
+   * Refreshes the topics with a request that starts after this call, and resolves when its response is applied. Topics
+   * that cannot be described are removed from the cache. Errors: network errors.
    */
   refresh(topics: readonly string[], options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
     if (this.#closing.signal.aborted) return Promise.reject(new StratalogError('CLIENT_CLOSED'))
-    this.#next ??= this.#enqueue()
-    for (const topic of topics) this.#next.wanted.set(topic, null)
-    return withAbort(this.#next.done, options.signal)
+    this.#nextRefresh ??= this.#enqueue()
+    for (const topic of topics) this.#nextRefresh.wanted.set(topic, null)
+    return withAbort(this.#nextRefresh.done, options.signal)
   }
 
   /**
@@ -139,10 +139,10 @@ export class MetadataCache {
    */
   refreshPartitions(topic: string, partitions: readonly number[]): Promise<void> {
     if (this.#closing.signal.aborted || !this.#topics.has(topic)) return this.refresh([topic])
-    this.#next ??= this.#enqueue()
-    const { wanted, done } = this.#next
-    const others = wanted.get(topic)
-    if (others !== null) wanted.set(topic, new Set([...(others ?? []), ...partitions]))
+    this.#nextRefresh ??= this.#enqueue()
+    const { wanted, done } = this.#nextRefresh
+    const alreadyRequested = wanted.get(topic)
+    if (alreadyRequested !== null) wanted.set(topic, new Set([...(alreadyRequested ?? []), ...partitions]))
     return done
   }
 
@@ -160,7 +160,7 @@ export class MetadataCache {
   ): Promise<boolean> {
     const entry = this.#topics.get(topic)?.partitions[partition]
     if (entry === undefined) return false
-    // A leader that was only temporarily unreachable returns with the same epoch.
+    // If no leader is known, accept the current epoch too: a leader that was briefly unreachable keeps its epoch.
     const leaderEpoch = entry.leader === null ? entry.leaderEpoch - 1 : entry.leaderEpoch
     try {
       const wait = { topic, partition, leaderEpoch, maxMs }
@@ -219,7 +219,7 @@ export class MetadataCache {
   #enqueue(): { readonly wanted: RequestedPartitions; readonly done: Promise<void> } {
     const wanted: RequestedPartitions = new Map()
     const describe = (): Promise<void> => this.#describeNext(wanted)
-    const done = (this.#running ?? Promise.resolve()).then(describe, describe)
+    const done = (this.#inFlightRefresh ?? Promise.resolve()).then(describe, describe)
     done.catch(() => {})
     return { wanted, done }
   }
@@ -228,8 +228,8 @@ export class MetadataCache {
     const signal = this.#closing.signal
     throwIfAborted(signal)
     if (this.#failureCount > 0) await delay(backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#random), signal)
-    this.#running = this.#next!.done
-    this.#next = null
+    this.#inFlightRefresh = this.#nextRefresh!.done
+    this.#nextRefresh = null
     try {
       const names = [...wanted.keys()]
       const [selected] = wanted.values()
@@ -241,7 +241,7 @@ export class MetadataCache {
       this.#failureCount++
       throw error
     } finally {
-      this.#running = null
+      this.#inFlightRefresh = null
     }
   }
 
@@ -272,7 +272,7 @@ export class MetadataCache {
 /** Returns the known metadata, updated with any newer leaders from the response. */
 function withLaterLeaders(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
   if (!known.topicId.equals(response.topicId)) return known
-  const found = byNumber(response)
+  const found = partitionsByNumber(response)
   const partitions = known.partitions.map((entry) => {
     const { leader = null, leaderId = null, leaderEpoch = 0 } = found.get(entry.partition) ?? {}
     const isLater = leaderEpoch > entry.leaderEpoch || (leaderEpoch === entry.leaderEpoch && entry.leader === null)
@@ -282,8 +282,8 @@ function withLaterLeaders(known: TopicMetadata, response: TopicMetadata): TopicM
 }
 
 /**
- * Returns the fresh metadata, but keeps known leaders with a higher epoch and known partitions that it does not include
- * yet.
+ * Returns the fresh metadata, but keeps known leaders that have a higher epoch, and known partitions that the fresh
+ * metadata does not include yet.
  */
 function mergeFullResponse(known: TopicMetadata | undefined, fresh: TopicMetadata): TopicMetadata {
   if (known === undefined || !known.topicId.equals(fresh.topicId)) return fresh
@@ -293,7 +293,7 @@ function mergeFullResponse(known: TopicMetadata | undefined, fresh: TopicMetadat
 
 /** Returns the known metadata, updated with the partitions of a partial response. */
 function mergePartialResponse(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
-  const found = byNumber(response)
+  const found = partitionsByNumber(response)
   const partitions = known.partitions.map((entry) => mergePartition(entry, found.get(entry.partition) ?? entry))
   return { ...known, partitions }
 }
@@ -303,6 +303,6 @@ function mergePartition(old: PartitionMetadata | undefined, fresh: PartitionMeta
   return { ...fresh, leader: old.leader, leaderId: old.leaderId, leaderEpoch: old.leaderEpoch }
 }
 
-function byNumber({ partitions }: TopicMetadata): ReadonlyMap<number, PartitionMetadata> {
+function partitionsByNumber({ partitions }: TopicMetadata): ReadonlyMap<number, PartitionMetadata> {
   return new Map(partitions.map((entry) => [entry.partition, entry]))
 }

@@ -73,7 +73,7 @@ const SYNONYMS = {
   tls: ['ssl', 'ca', 'cert', 'key'],
   auth: ['sasl', 'credentials', 'username', 'user', 'password', 'token'],
 }
-const ADVICE: Advice = Object.fromEntries(
+const SYNONYM_HINTS: Advice = Object.fromEntries(
   Object.entries(SYNONYMS).flatMap(([option, names]) => names.map((name) => [name, `did you mean ${option}?`])),
 )
 
@@ -91,7 +91,7 @@ export function checkClientOptions(functionName: string, options: ClientOptions,
       { hint: 'Install the same release of all Stratalog packages, or pass client options instead of a client.' },
     )
   }
-  checkOptions(functionName, options, OPTIONS, { ...ADVICE, ...advice })
+  checkOptions(functionName, options, OPTIONS, { ...SYNONYM_HINTS, ...advice })
 }
 
 export interface ResolvedClientOptions {
@@ -126,8 +126,8 @@ export function resolveClientOptions(
   checkClientOptions('createClient', options)
   const { bootstrap, clientId = 'stratalog-client', closeTimeoutMs, tls, auth, logger, transport } = options
   if (transport !== undefined) checkLocalTransport(transport, { bootstrap, tls })
-  const isGiven = bootstrap !== undefined || transport !== undefined
-  const access = isGiven ? {} : accessFromEnvironment(environment)
+  const hasExplicitCluster = bootstrap !== undefined || transport !== undefined
+  const access = hasExplicitCluster ? {} : accessFromEnvironment(environment)
   const login = auth ?? access.auth
   return {
     bootstrap: transport === undefined ? bootstrapOf(bootstrap, access.bootstrap) : [transport.address],

@@ -1,12 +1,12 @@
 /** Converts keys and values to bytes, for producers, and back, for consumers. Null is stored as null. */
 import type { RecordBytes } from '@stratalog/proto/records'
 
-/** A string is stored as UTF-8. May throw: the record then fails with SERIALIZATION_FAILED. */
+/** A serializer. A returned string is stored as UTF-8. If it throws, the record fails with SERIALIZATION_FAILED. */
 export interface Serialize<T> {
   readonly serialize: (value: T, topic: string) => RecordBytes
 }
 
-/** May throw: the error is then SERIALIZATION_FAILED, with topic, partition and offset. */
+/** A deserializer. If it throws, the error is reported as SERIALIZATION_FAILED, with topic, partition and offset. */
 export interface Deserialize<T> {
   /** @param bytes a view of the batch's memory. Copy it to keep it longer than the record. */
   readonly deserialize: (bytes: Buffer, topic: string) => T
@@ -16,7 +16,7 @@ export interface Serde<T> extends Serialize<T>, Deserialize<T> {}
 
 export type Bytes = Uint8Array | string
 
-/** The default: bytes and strings as they are; read as a Buffer, without a copy. */
+/** The default serde. It writes bytes and strings unchanged, and reads a Buffer without copying. */
 export const BYTES_SERDE: Serialize<Bytes> & Deserialize<Buffer> = {
   serialize: (value) => {
     if (typeof value === 'string' || value instanceof Uint8Array) return value

@@ -1,8 +1,8 @@
 /** Detects timestamps that are probably not in milliseconds. Timestamps from 2001 to 2099 are always accepted. */
 import type { ClientWarning } from './notices.ts'
 
-const START_MS = Date.UTC(2001, 0, 1)
-const END_MS = Date.UTC(2100, 0, 1)
+const USUAL_START_MS = Date.UTC(2001, 0, 1)
+const USUAL_END_MS = Date.UTC(2100, 0, 1)
 /** A timestamp is assumed to be in another unit if, in that unit, it falls between this date and 2099. */
 const GUESSED_START_MS = Date.UTC(1973, 0, 1)
 
@@ -20,14 +20,14 @@ const OTHER_UNITS: readonly Unit[] = [
 
 /** Whether the timestamp is between 2001 and 2099. Called for every record, so it must be cheap. */
 export function isUsualTimestamp(timestamp: number): boolean {
-  return timestamp >= START_MS && timestamp < END_MS
+  return timestamp >= USUAL_START_MS && timestamp < USUAL_END_MS
 }
 
 /** Returns a hint for a timestamp that is plausible only in a unit other than milliseconds; otherwise null. */
 export function unitHint(timestamp: number): string | null {
   if (isUsualTimestamp(timestamp)) return null
   const unit = OTHER_UNITS.find(({ msPerUnit }) => {
-    return timestamp * msPerUnit >= GUESSED_START_MS && timestamp * msPerUnit < END_MS
+    return timestamp * msPerUnit >= GUESSED_START_MS && timestamp * msPerUnit < USUAL_END_MS
   })
   return unit === undefined
     ? null

@@ -4,7 +4,7 @@ import { toPartitionState } from './admin/admin-messages.ts'
 import type { PartitionState } from './admin/admin-types.ts'
 
 export interface PartitionMetadata extends PartitionState {
-  /** Ids of the brokers that hold it, the preferred leader first. */
+  /** Ids of the brokers that host its replicas, the preferred leader first. */
   readonly replicas: readonly number[]
   /** The `replicas` that the responding broker can reach. */
   readonly liveReplicas: readonly number[]
@@ -39,7 +39,7 @@ export function toTopicMetadata(info: stratalog.v1.TopicInfo.$Properties): Topic
   }
 }
 
-/** Returns the topic of a response that must contain one. Errors: the topic's own. */
+/** Returns the topic of a response that must contain one. If the topic has an error, throws that error. */
 export function expectTopic(info: stratalog.v1.TopicInfo.$Properties | null | undefined): TopicMetadata {
   if (!info) throw new StratalogError('UNKNOWN_SERVER_ERROR', "the broker's response lacks the topic")
   const topic = toTopicMetadata(info)

@@ -93,7 +93,7 @@ function sampleBatch(codec: CompressionName): Buffer {
   return builder.buildSync({ producerId: 77, producerEpoch: 1, baseSequence: 5 })
 }
 
-function expandsTo(codec: BlockCodec | null, input: Buffer, expanded: Buffer): boolean {
+function decompressesTo(codec: BlockCodec | null, input: Buffer, expanded: Buffer): boolean {
   try {
     return codec === null || codec.decompressSync(input, EXPANDED_BYTES_MAX).equals(expanded)
   } catch {
@@ -102,6 +102,7 @@ function expandsTo(codec: BlockCodec | null, input: Buffer, expanded: Buffer): b
 }
 
 /**
+ * Creates the fuzz target for a compression codec.
  * @param other a second implementation, which must accept and reject the same input, because brokers and consumers may
  * use different ones.
  */
@@ -113,7 +114,8 @@ function codecTarget(name: string, codec: () => BlockCodec, other: () => BlockCo
     parse: (input) => {
       const expanded = Buffer.from(codec().decompressSync(input, EXPANDED_BYTES_MAX))
       if (expanded.length > EXPANDED_BYTES_MAX) throw new Error(`${expanded.length} bytes are beyond the limit`)
-      if (!expandsTo(other(), input, expanded)) throw new Error('the other implementation decompresses it differently')
+      if (!decompressesTo(other(), input, expanded))
+        throw new Error('the other implementation decompresses it differently')
     },
     isRefusal,
   }

@@ -42,7 +42,11 @@ type Inflate = (input: Buffer, options: { readonly info: true }) => Promise<Zlib
 const inflateWithInfo = promisify(inflateRaw) as unknown as Inflate
 const gunzipWithInfo = promisify(gunzip) as unknown as Inflate
 
-/** @param section must have decompressed without an error, to `expandedBytes` bytes. Errors: CORRUPT_MESSAGE. */
+/**
+ * Checks that other Kafka clients can read a batch's compressed records. Errors: CORRUPT_MESSAGE.
+ * @param section the compressed records. They must already have decompressed without an error.
+ * @param expandedBytes their size after decompression.
+ */
 export async function checkClientFraming(
   codec: CompressionName,
   section: Buffer,
@@ -102,18 +106,19 @@ function isEmptyZstdFrame(frame: Buffer): boolean {
   }
 }
 
-/** Walks the block headers, because versions of node:zlib differ in whether they notice a truncated frame. */
+/** Finds a frame's end from its block headers, because not every version of node:zlib notices a truncated frame. */
 function zstdFrameEnd(section: Buffer, start: number): number {
-  const within = (end: number): number => {
+  const checkedEnd = (end: number): number => {
     if (end > section.length) throw new CorruptMessageError('zstd frame is truncated', start)
     return end
   }
   const magic = section.length - start < 4 ? 0 : section.readUInt32LE(start)
-  if (magic >>> 4 === ZSTD_SKIPPABLE_MAGIC >>> 4) return within(within(start + 8) + section.readUInt32LE(start + 4))
+  if (magic >>> 4 === ZSTD_SKIPPABLE_MAGIC >>> 4)
+    return checkedEnd(checkedEnd(start + 8) + section.readUInt32LE(start + 4))
   if (magic !== ZSTD_MAGIC) {
     throw new CorruptMessageError(`${section.length - start} bytes follow the last zstd frame`, start)
   }
-  const descriptor = section[within(start + 5) - 1]!
+  const descriptor = section[checkedEnd(start + 5) - 1]!
   const isSingleSegment = (descriptor & 0x20) !== 0
   const windowBytes = isSingleSegment ? 0 : 1
   const dictionaryBytes = [0, 1, 2, 4][descriptor & 3]!
@@ -121,11 +126,11 @@ function zstdFrameEnd(section: Buffer, start: number): number {
   const checksumBytes = descriptor & 4
   let at = start + 5 + windowBytes + dictionaryBytes + contentSizeBytes
   for (let isLast = false; !isLast; ) {
-    const header = section.readUIntLE(within(at + 3) - 3, 3)
+    const header = section.readUIntLE(checkedEnd(at + 3) - 3, 3)
     isLast = (header & 1) === 1
     at += 3 + (((header >>> 1) & 3) === ZSTD_RLE_BLOCK ? 1 : header >>> 3)
   }
-  return within(at + checksumBytes)
+  return checkedEnd(at + checksumBytes)
 }
 
 function checkLz4(section: Buffer): void {

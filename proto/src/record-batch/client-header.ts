@@ -50,8 +50,8 @@ function isIntact(batch: Buffer): boolean {
  * because Kafka reads every negative value there as "none".
  */
 function resetBrokerFields(batch: Buffer): void {
-  const flags = layout.ATTRIBUTES_POSITION + 1
-  batch[flags] = batch[flags]! & ~BROKER_FLAGS
+  const flagsPosition = layout.ATTRIBUTES_POSITION + 1
+  batch[flagsPosition] = batch[flagsPosition]! & ~BROKER_FLAGS
   batch.writeInt32BE(layout.NO_LEADER_EPOCH, layout.LEADER_EPOCH_POSITION)
   for (const position of [layout.MAX_TIMESTAMP_POSITION, layout.PRODUCER_ID_POSITION]) {
     if (batch.readInt8(position) < 0) writeInt64(batch, position, -1)

@@ -34,7 +34,7 @@ export const nativeSupport: { readonly crc32c: boolean; readonly snappy: boolean
   },
 }
 
-/** Errors: UNSUPPORTED_COMPRESSION_TYPE, for zstd on a Node without it. */
+/** Checks that the codec is available. Errors: UNSUPPORTED_COMPRESSION_TYPE for zstd on a Node version without it. */
 export function checkCodec(codec: CompressionName): void {
   if (codec !== 'none') CODECS[codec]()
 }

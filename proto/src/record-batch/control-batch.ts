@@ -126,7 +126,7 @@ function controlBatch(type: number, value: Buffer, timestamp: number): Buffer {
   return builder.buildSync({ control: true })
 }
 
-/** Kafka's other voter fields (directory id, endpoints and versions) are left empty. */
+/** Writes a voter's id. Kafka's other voter fields (directory id, endpoints and versions) are left empty. */
 function writeVoter(writer: FlexibleWriter, voterId: number): void {
   writer.int32(voterId)
   writer.bytes(Buffer.alloc(DIRECTORY_ID_BYTES))
@@ -190,7 +190,7 @@ function readRecordsDeleted(reader: FlexibleReader, version: number): ControlRec
   return { kind: 'records-deleted', beforeOffset, batchOffset }
 }
 
-/** Version 1 adds directory ids of voters. */
+/** Reads a LEADER_CHANGE record. Version 1 adds the voters' directory ids, which are skipped. */
 function readLeaderChange(reader: FlexibleReader, version: number): ControlRecord {
   if (version !== 0 && version !== 1) throw new CorruptMessageError(`leader change version is ${version}`, 0)
   const readId = (): number => {

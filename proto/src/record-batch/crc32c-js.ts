@@ -5,7 +5,7 @@ const TABLES = buildTables()
 
 /**
  * CRC-32C of `buffer[start, end)` as uint32.
- * @param seed CRC of the bytes before, 0 at first.
+ * @param seed the CRC of the preceding bytes, to continue a checksum; 0 to start one.
  */
 export function crc32cJs(buffer: Uint8Array, start: number, end: number, seed: number): number {
   const t = TABLES

@@ -18,7 +18,7 @@ export const crc32cIsNative: boolean = native !== null
 
 /**
  * CRC-32C of `buffer[start, end)` as uint32.
- * @param seed CRC of the bytes before, 0 at first.
+ * @param seed the CRC of the preceding bytes, to continue a checksum; 0 to start one.
  */
 export function crc32c(buffer: Uint8Array, start = 0, end: number = buffer.length, seed = 0): number {
   if (native === null || end - start < NATIVE_BYTES_MIN) return crc32cJs(buffer, start, end, seed)

@@ -11,7 +11,10 @@ export interface DecodeOptions {
   readonly maxDecompressedBytes?: number
 }
 
-/** Decompresses on the calling thread. Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. */
+/**
+ * Returns a reader for the records of the batch at `position`. Decompresses on the calling thread.
+ * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE.
+ */
 export function decodeBatchSync(buffer: Buffer, position = 0, options: DecodeOptions = {}): RecordReader {
   const header = readBatchHeader(buffer, position)
   const { start, end } = recordsRange(buffer, position, header)

@@ -17,7 +17,7 @@ import type { RecordView } from './record.ts'
 import { stampCrc } from './stamp.ts'
 
 export interface FilterOptions extends DecodeOptions {
-  /** Called after the last record: whether tombstones were removed that no later record replaces. Default no. */
+  /** Called after the last record: whether tombstones were removed that no later record replaces. Default false. */
   readonly hasRemovedTombstones?: () => boolean
 }
 
@@ -60,7 +60,7 @@ export function filterBatch(
     start = end
   }
   if (count === header.recordCount) return null
-  const filtered = assemble(buffer, position, header, section, { bounds, count, sizeBytes, maxTimestamp })
+  const filtered = buildFilteredBatch(buffer, position, header, section, { bounds, count, sizeBytes, maxTimestamp })
   if (options.hasRemovedTombstones?.() === true) {
     filtered[layout.ATTRIBUTES_POSITION + 1] = filtered[layout.ATTRIBUTES_POSITION + 1]! | layout.TOMBSTONES_REMOVED_BIT
   }
@@ -73,20 +73,20 @@ export type ThinOptions = FilterOptions
 /** @deprecated Use filterBatch. */
 export const thinBatch: typeof filterBatch = filterBatch
 
-function assemble(
+function buildFilteredBatch(
   buffer: Buffer,
   position: number,
   header: BatchHeader,
   section: Buffer,
   kept: RetainedRecords,
 ): Buffer {
-  const plain = Buffer.allocUnsafeSlow(kept.sizeBytes)
+  const uncompressed = Buffer.allocUnsafeSlow(kept.sizeBytes)
   let at = 0
   for (let index = 0; index < kept.bounds.length; index += 2) {
-    at += section.copy(plain, at, kept.bounds[index], kept.bounds[index + 1])
+    at += section.copy(uncompressed, at, kept.bounds[index], kept.bounds[index + 1])
   }
   invariant(at === kept.sizeBytes, 'every remaining record must be copied exactly once')
-  const records = kept.count === 0 ? plain : compressSync(header.codec, plain)
+  const records = kept.count === 0 ? uncompressed : compressSync(header.codec, uncompressed)
   const filtered = Buffer.allocUnsafeSlow(layout.RECORD_BATCH_OVERHEAD_BYTES + records.length)
   buffer.copy(filtered, 0, position, position + layout.RECORD_BATCH_OVERHEAD_BYTES)
   records.copy(filtered, layout.RECORD_BATCH_OVERHEAD_BYTES)

@@ -6,7 +6,7 @@ import { CorruptMessageError } from './corrupt-message-error.ts'
 import { readInt64, writeInt64 } from './int64.ts'
 import { VarintReader, writeUnsignedVarint } from './varint.ts'
 
-/** Readers that do not know the tag skip the field. */
+/** An optional field, identified by its tag. Readers that do not know the tag skip the field. */
 export interface TaggedField {
   readonly tag: number
   readonly bytes: Uint8Array
@@ -57,7 +57,7 @@ export class FlexibleWriter {
   }
 }
 
-/** Errors: CORRUPT_MESSAGE for a field beyond the end. */
+/** Reads fields in order. Its methods throw CORRUPT_MESSAGE for a field that runs past the end of the buffer. */
 export class FlexibleReader {
   readonly #varints: VarintReader
 

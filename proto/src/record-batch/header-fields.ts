@@ -15,7 +15,7 @@ export function sizeOf(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position + layout.BATCH_LENGTH_POSITION) + layout.LOG_OVERHEAD_BYTES
 }
 
-/** -1 until the leader has stamped it. */
+/** The batch's leader epoch; -1 until the leader has stamped it. */
 export function leaderEpochOf(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position + layout.LEADER_EPOCH_POSITION)
 }
@@ -48,7 +48,7 @@ export function recordCountOf(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position + layout.RECORD_COUNT_POSITION)
 }
 
-/** Returns null if the producer is not idempotent. So do {@link producerEpochOf} and {@link baseSequenceOf}. */
+/** The producer id. Like {@link producerEpochOf} and {@link baseSequenceOf}, null for a non-idempotent producer. */
 export function producerIdOf(buffer: Buffer, position: number): number | null {
   const producerId = readInt64(buffer, position + layout.PRODUCER_ID_POSITION, 'producerId')
   return producerId < 0 ? null : producerId

@@ -39,7 +39,7 @@ export interface BatchHeader {
   readonly recordCount: number
 }
 
-/** Needs only the 61 bytes of the header. Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. */
+/** Parses a header; the records need not be in the buffer. Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. */
 export function readBatchHeader(buffer: Buffer, position: number): BatchHeader {
   if (buffer.length - position < layout.RECORD_BATCH_OVERHEAD_BYTES) {
     throw new CorruptMessageError('shorter than a batch header', position)
@@ -87,7 +87,7 @@ export function readBatchHeader(buffer: Buffer, position: number): BatchHeader {
 /**
  * The size of the whole batch from its first 12 bytes, for scanning a file or a stream; null when they are incomplete.
  *
- * @param availableBytes from `position` on; the result may exceed them.
+ * @param availableBytes the number of valid bytes from `position` on; the result may be larger.
  * Errors: CORRUPT_MESSAGE for a size below that of a header or above `maxBatchBytes`.
  */
 export function peekBatchSize(
@@ -115,6 +115,6 @@ function readTimestamp(buffer: Buffer, position: number, field: string): number 
   return timestamp
 }
 
-function checkAtLeast(value: number, least: number, field: string, position: number): void {
-  if (value < least) throw new CorruptMessageError(`${field} is ${value}`, position)
+function checkAtLeast(value: number, min: number, field: string, position: number): void {
+  if (value < min) throw new CorruptMessageError(`${field} is ${value}`, position)
 }

@@ -13,11 +13,14 @@ export interface IterateOptions {
   readonly start?: number
   /** Exclusive end. Default the buffer's end. */
   readonly end?: number
-  /** Whether an incomplete last batch is an error (default) or the end. */
+  /** Whether an incomplete last batch throws (default) or ends the iteration. */
   readonly partialTail?: 'error' | 'stop'
 }
 
-/** Headers are checked, CRCs are not (`verifyBatchCrc`). Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. */
+/**
+ * Yields each batch's position and header. Headers are checked, but CRCs are not (see `verifyBatchCrc`).
+ * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE.
+ */
 export function* iterateBatches(buffer: Buffer, options: IterateOptions = {}): Generator<BatchView, void, undefined> {
   const end = options.end ?? buffer.length
   let position = options.start ?? 0

@@ -14,11 +14,11 @@ export function loadNative<Module>(packageName: string): Module | null {
   }
 }
 
-/** Calls `make` once, on first use. This defers loading a compression package, which takes 2 MB of memory. */
-export function onFirstCall<Value>(make: () => Value): () => Value {
-  let made: { readonly value: Value } | null = null
+/** Memoizes `create`, which runs on first use. This defers loading a compression package, which takes 2 MB. */
+export function onFirstCall<Value>(create: () => Value): () => Value {
+  let cached: { readonly value: Value } | null = null
   return () => {
-    made ??= { value: make() }
-    return made.value
+    cached ??= { value: create() }
+    return cached.value
   }
 }

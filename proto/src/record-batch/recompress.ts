@@ -28,8 +28,8 @@ export async function recompressBatch(batch: Buffer, records: Buffer, options: R
   batch.copy(result, 0, 0, layout.RECORD_BATCH_OVERHEAD_BYTES)
   section.copy(result, layout.RECORD_BATCH_OVERHEAD_BYTES)
   result.writeInt32BE(sizeBytes - layout.LOG_OVERHEAD_BYTES, layout.BATCH_LENGTH_POSITION)
-  const flags = layout.ATTRIBUTES_POSITION + 1
-  result[flags] = (result[flags]! & ~layout.CODEC_MASK) | Compression[codec]
+  const flagsPosition = layout.ATTRIBUTES_POSITION + 1
+  result[flagsPosition] = (result[flagsPosition]! & ~layout.CODEC_MASK) | Compression[codec]
   stampCrc(result, 0)
   return result
 }

@@ -2,7 +2,7 @@
  * Builds batches. Records are encoded in one pass into a growing buffer, the "slab", with room for the header in front.
  *
  * Invariant: slab[61, size) holds the records appended so far. A finished batch belongs to the caller: the builder
- * never touches its bytes again. After `build` the counters still describe that batch, and `append` is refused until
+ * never touches its bytes again. After `build` the counters still describe that batch, and `append` throws until
  * `reset`.
  * Source: Kafka MemoryRecordsBuilder (baseTimestamp is the first record's, maxTimestamp the largest).
  */
@@ -37,7 +37,7 @@ export interface BuildOptions extends Partial<ProducerStamp> {
 const INITIAL_BYTES = 16 * 1024
 const EMPTY = Buffer.alloc(0)
 
-/** Not safe for concurrent use. */
+/** Encodes one batch at a time. It is not safe for concurrent use. */
 export class RecordBatchBuilder {
   readonly #codec: CompressionName
   readonly #level: number | undefined
@@ -67,7 +67,7 @@ export class RecordBatchBuilder {
   }
 
   /**
-   * Copies the record's bytes.
+   * Appends a record, copying its bytes.
    * @returns its offset delta: 0, 1, 2...
    */
   append(record: RecordInput): number {
@@ -78,14 +78,14 @@ export class RecordBatchBuilder {
     return this.#append(record, record.keyLength, record.valueLength)
   }
 
-  /** Compresses in the thread pool. At least one record is needed. */
+  /** Finishes the batch, compressing it in the thread pool. It must have at least one record. */
   async build(options: BuildOptions = {}): Promise<Buffer> {
     const slab = this.#seal()
     if (this.#codec === 'none') return this.#finishUncompressed(slab, options)
     const records = slab.subarray(layout.RECORD_BATCH_OVERHEAD_BYTES, this.#size)
     // The header is built before the await, because the builder may be reset while the compression runs.
     const header = this.#header(options)
-    const batch = join(header, await compress(this.#codec, records, this.#level))
+    const batch = joinBatch(header, await compress(this.#codec, records, this.#level))
     if (this.#slab === EMPTY) this.#slab = slab
     return batch
   }
@@ -95,7 +95,7 @@ export class RecordBatchBuilder {
     if (this.#codec === 'none') return this.#finishUncompressed(slab, options)
     const records = slab.subarray(layout.RECORD_BATCH_OVERHEAD_BYTES, this.#size)
     this.#slab = slab
-    return join(this.#header(options), compressSync(this.#codec, records, this.#level))
+    return joinBatch(this.#header(options), compressSync(this.#codec, records, this.#level))
   }
 
   reset(): void {
@@ -185,7 +185,7 @@ export class RecordBatchBuilder {
   }
 }
 
-function join(header: Buffer, records: Buffer): Buffer {
+function joinBatch(header: Buffer, records: Buffer): Buffer {
   const batch = Buffer.allocUnsafeSlow(header.length + records.length)
   header.copy(batch)
   records.copy(batch, header.length)

@@ -43,7 +43,7 @@ export class RecordReader implements Iterable<RecordView> {
     return this.#varints.position
   }
 
-  /** Null after the last record. Errors: CORRUPT_MESSAGE. */
+  /** Returns the next record, or null after the last one. Errors: CORRUPT_MESSAGE. */
   next(): RecordView | null {
     const varints = this.#varints
     if (this.#remaining === 0) {

@@ -8,7 +8,7 @@ import type { RecordBytes, RecordHeaderInput } from './record.ts'
 const RECORD_OVERHEAD_BYTES_MAX = 5 + 1 + 10 + 5 + 5 + 5 + 5
 /** Key and value lengths of a header. */
 const HEADER_OVERHEAD_BYTES_MAX = 5 + 5
-/** Up to this length a loop is faster than a native call (measured on x64). */
+/** Strings up to this length are measured in a loop, which is faster than a native call (measured on x64). */
 const LOOP_LENGTH_MAX = 32
 
 /** Bytes of a key or value; -1 for null. */

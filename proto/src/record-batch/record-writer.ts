@@ -12,7 +12,7 @@ import { varintSizeBytes, varlongSizeBytes, writeVarint, writeVarlong } from './
 /** Up to this size a loop is faster than a native copy (measured on x64). */
 const LOOP_BYTES_MAX = 32
 
-/** Bytes after the length varint. */
+/** Returns the size of a record's body: everything after its length prefix. */
 export function recordBodyBytes(
   headers: readonly RecordHeaderInput[] | undefined,
   keyLength: number,

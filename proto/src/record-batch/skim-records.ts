@@ -26,45 +26,45 @@ export function skimRecords(batch: Buffer, header: SkimmedBatch, needsKeys: bool
     // Each inner loop reads a zigzag varint. Reads need no bounds check: a read past the end of the batch yields
     // undefined, and the position checks at the end of the record or batch then fail.
     let byte = batch[at++]!
-    let length = byte & 0x7f
+    let zigzagLength = byte & 0x7f
     for (let shift = 7; byte > 0x7f; shift += 7) {
       if (shift > LAST_SHIFT) return null
       byte = batch[at++]!
-      length |= (byte & 0x7f) << shift
+      zigzagLength |= (byte & 0x7f) << shift
     }
-    const end = at + (length >>> 1)
-    if ((length & 1) === 1 || end > sizeBytes) return null
+    const end = at + (zigzagLength >>> 1)
+    if ((zigzagLength & 1) === 1 || end > sizeBytes) return null
     // Skip the unused attributes byte.
     at++
     byte = batch[at++]!
-    let timestamp = byte & 0x7f
+    let zigzagTimestampDelta = byte & 0x7f
     for (let shift = 7; byte > 0x7f; shift += 7) {
       if (shift > LAST_SHIFT) return null
       byte = batch[at++]!
-      timestamp |= (byte & 0x7f) << shift
+      zigzagTimestampDelta |= (byte & 0x7f) << shift
     }
-    const delta = (timestamp >>> 1) ^ -(timestamp & 1)
+    const delta = (zigzagTimestampDelta >>> 1) ^ -(zigzagTimestampDelta & 1)
     if (delta > greatestDelta) greatestDelta = delta
     if (baseTimestamp + delta < NO_TIMESTAMP) return null
     byte = batch[at++]!
-    let offset = byte & 0x7f
+    let zigzagOffsetDelta = byte & 0x7f
     for (let shift = 7; byte > 0x7f; shift += 7) {
       if (shift > LAST_SHIFT) return null
       byte = batch[at++]!
-      offset |= (byte & 0x7f) << shift
+      zigzagOffsetDelta |= (byte & 0x7f) << shift
     }
-    if (offset !== 2 * index) return null
+    if (zigzagOffsetDelta !== 2 * index) return null
     // The key and the value. A length of -1, which is 1 in zigzag encoding, means null.
     for (let field = 0; field < 2; field++) {
       byte = batch[at++]!
-      let size = byte & 0x7f
+      let zigzagSize = byte & 0x7f
       for (let shift = 7; byte > 0x7f; shift += 7) {
         if (shift > LAST_SHIFT) return null
         byte = batch[at++]!
-        size |= (byte & 0x7f) << shift
+        zigzagSize |= (byte & 0x7f) << shift
       }
-      if ((size & 1) === 0) at += size >>> 1
-      else if (size !== 1 || (needsKeys && field === 0)) return null
+      if ((zigzagSize & 1) === 0) at += zigzagSize >>> 1
+      else if (zigzagSize !== 1 || (needsKeys && field === 0)) return null
     }
     if (at !== end - 1 || batch[at++] !== 0) return null
   }

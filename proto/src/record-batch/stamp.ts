@@ -38,8 +38,8 @@ export function stampBatch(buffer: Buffer, position: number, baseOffset: number,
  */
 export function stampAppendTime(buffer: Buffer, position: number, timestampMs: number): void {
   invariant(Number.isSafeInteger(timestampMs) && timestampMs >= 0, () => `timestamp out of range: ${timestampMs}`)
-  const flags = position + layout.ATTRIBUTES_POSITION + 1
-  buffer[flags] = buffer[flags]! | layout.APPEND_TIME_BIT
+  const flagsPosition = position + layout.ATTRIBUTES_POSITION + 1
+  buffer[flagsPosition] = buffer[flagsPosition]! | layout.APPEND_TIME_BIT
   writeInt64(buffer, position + layout.MAX_TIMESTAMP_POSITION, timestampMs)
   stampCrc(buffer, position)
 }
@@ -58,7 +58,7 @@ export function shiftTimestamps(buffer: Buffer, position: number, deltaMs: numbe
   stampCrc(buffer, position)
 }
 
-/** Restamps a batch that is resent under another epoch. A transactional batch stays transactional. */
+/** Overwrites a batch's producer id, epoch and sequence. A transactional batch stays transactional. */
 export function patchProducer(buffer: Buffer, stamp: ProducerStamp): void {
   writeProducer(buffer, 0, stamp)
   stampCrc(buffer, 0)
@@ -69,8 +69,8 @@ export function patchProducer(buffer: Buffer, stamp: ProducerStamp): void {
  * non-transactional.
  */
 export function removeProducer(buffer: Buffer, position: number): void {
-  const flags = position + layout.ATTRIBUTES_POSITION + 1
-  buffer[flags] = buffer[flags]! & ~layout.TRANSACTIONAL_BIT
+  const flagsPosition = position + layout.ATTRIBUTES_POSITION + 1
+  buffer[flagsPosition] = buffer[flagsPosition]! & ~layout.TRANSACTIONAL_BIT
   writeInt64(buffer, position + layout.PRODUCER_ID_POSITION, -1)
   buffer.writeInt16BE(-1, position + layout.PRODUCER_EPOCH_POSITION)
   buffer.writeInt32BE(-1, position + layout.BASE_SEQUENCE_POSITION)
@@ -86,8 +86,8 @@ export function writeProducer(buffer: Buffer, position: number, stamp: ProducerS
   writeInt64(buffer, position + layout.PRODUCER_ID_POSITION, producerId)
   buffer.writeInt16BE(producerEpoch, position + layout.PRODUCER_EPOCH_POSITION)
   buffer.writeInt32BE(baseSequence, position + layout.BASE_SEQUENCE_POSITION)
-  const flags = position + layout.ATTRIBUTES_POSITION + 1
-  if (transactional) buffer[flags] = buffer[flags]! | layout.TRANSACTIONAL_BIT
+  const flagsPosition = position + layout.ATTRIBUTES_POSITION + 1
+  if (transactional) buffer[flagsPosition] = buffer[flagsPosition]! | layout.TRANSACTIONAL_BIT
 }
 
 export function stampCrc(buffer: Buffer, position: number): void {

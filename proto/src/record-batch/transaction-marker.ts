@@ -59,8 +59,8 @@ export function encodeTransactionMarker(marker: TransactionMarker & { readonly t
   const builder = new RecordBatchBuilder({ initialBytes: INITIAL_BYTES })
   builder.append({ key, value, timestamp })
   const batch = builder.buildSync({ control: true })
-  const flags = layout.ATTRIBUTES_POSITION + 1
-  batch[flags] = batch[flags]! | layout.TRANSACTIONAL_BIT
+  const flagsPosition = layout.ATTRIBUTES_POSITION + 1
+  batch[flagsPosition] = batch[flagsPosition]! | layout.TRANSACTIONAL_BIT
   writeInt64(batch, layout.PRODUCER_ID_POSITION, producerId)
   batch.writeInt16BE(producerEpoch, layout.PRODUCER_EPOCH_POSITION)
   stampCrc(batch, 0)

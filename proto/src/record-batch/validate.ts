@@ -18,7 +18,10 @@ export interface ValidateOptions extends DecodeOptions {
   readonly deep?: boolean
 }
 
-/** `buffer` must be exactly one batch. Errors: MESSAGE_TOO_LARGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. */
+/**
+ * Validates a batch and returns its header. `buffer` must be exactly one batch.
+ * Errors: MESSAGE_TOO_LARGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE.
+ */
 export function validateBatch(buffer: Buffer, options: ValidateOptions): BatchHeader {
   const header = readBatchHeader(buffer, 0)
   if (header.sizeBytes !== buffer.length) {
@@ -36,7 +39,7 @@ export function validateBatch(buffer: Buffer, options: ValidateOptions): BatchHe
   return header
 }
 
-/** @param sizeBytes of the whole batch, which must be in the buffer. */
+/** Whether the CRC matches. `sizeBytes` is the size of the whole batch, all of which must be in the buffer. */
 export function verifyBatchCrc(buffer: Buffer, position: number, sizeBytes: number): boolean {
   return (
     buffer.readUInt32BE(position + layout.CRC_POSITION) ===

@@ -46,7 +46,7 @@ export function writeUnsignedVarint(buffer: Buffer, position: number, value: num
 
 export function writeVarlong(buffer: Buffer, position: number, value: number): number {
   if ((value | 0) === value) return writeVarint(buffer, position, value)
-  // zigzag(value) = 2 * magnitude + sign needs 54 bits: its low 28 bits and the rest are kept apart to stay exact.
+  // zigzag(value) = 2 * magnitude + sign needs 54 bits, too many for a double, so it is split at bit 28.
   const sign = value < 0 ? 1 : 0
   const magnitude = value < 0 ? -(value + 1) : value
   let low = ((magnitude % (TWO_28 / 2)) << 1) | sign

@@ -28,7 +28,7 @@ export const DATA_LENGTH_BYTES = 4
 /** Maximum size of a message without its batches. */
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024
 
-/** The pieces of a frame; the batches are not copied. */
+/** Encodes a fetch response as a list of byte arrays. The batches are not copied. */
 export function dataFrame({ data }: FetchResponse): Uint8Array[] {
   const batches: Uint8Array[] = []
   const heads = (data ?? []).map(({ recordBatches, ...head }): FetchData => {
@@ -50,7 +50,7 @@ function withLength(message: Uint8Array): Buffer {
   return frame
 }
 
-/** The pieces of a request's frame; the batches are not copied. */
+/** Encodes a produce request as a list of byte arrays. The batches are not copied. */
 export function produceFrame(request: stratalog.v1.ProduceRequest.$Properties): Uint8Array[] {
   const { pieces, length } = gatherProduceRequest(request)
   const head = Buffer.allocUnsafe(DATA_LENGTH_BYTES)
@@ -90,7 +90,7 @@ export class DataFrameReader {
   readonly #parts = new PartReader(DATA_LENGTH_BYTES, (part) => this.#onPart(part))
   /** The response whose batches are being read; null until its message is read. */
   #response: { readonly data: FetchData[] } | null = null
-  #isLength = true
+  #expectsLength = true
   /** The index in the response's `data`. */
   #dataIndex = 0
 
@@ -100,15 +100,17 @@ export class DataFrameReader {
     this.#onResponse = onResponse
   }
 
-  /** This method and the next two delegate to {@link PartReader}. */
+  /** Returns the buffer into which to read the next bytes. */
   place(): Buffer {
     return this.#parts.place()
   }
 
+  /** Processes `count` bytes that were read into the buffer that {@link place} last returned. */
   placed(count: number): void {
     this.#parts.placed(count)
   }
 
+  /** Processes bytes that were read into another buffer. */
   push(bytes: Uint8Array): void {
     this.#parts.push(bytes)
   }
@@ -117,8 +119,8 @@ export class DataFrameReader {
   #onPart(part: Buffer): number {
     if (this.#response !== null) {
       this.#response.data[this.#dataIndex++]!.recordBatches = part
-    } else if (this.#isLength) {
-      this.#isLength = false
+    } else if (this.#expectsLength) {
+      this.#expectsLength = false
       return checkedSize(part.readUInt32BE(), MESSAGE_BYTES_MAX)
     } else {
       this.#response = decodeMessage(part)
@@ -129,7 +131,7 @@ export class DataFrameReader {
     while (this.#dataIndex < data.length && !data[this.#dataIndex]!.recordBytes) this.#dataIndex++
     if (this.#dataIndex < data.length) return checkedSize(data[this.#dataIndex]!.recordBytes!, this.#batchBytesMax)
     this.#response = null
-    this.#isLength = true
+    this.#expectsLength = true
     this.#onResponse(response)
     return DATA_LENGTH_BYTES
   }

@@ -37,7 +37,7 @@ export const ERROR_TEXT_LENGTH_MAX = 2_000
 const METADATA_LENGTH_MAX = 500
 
 /**
- * Truncates long texts, which may quote user input, and marks the cut.
+ * Converts an error to its wire form. Long texts, which may quote user input, are truncated, and the cut is marked.
  * @param textLengthMax the limit for each text.
  */
 export function toErrorDetail(
@@ -95,8 +95,8 @@ export function encodeStatusDetails(error: StratalogError, textLengthMax: number
 export function decodeStatusDetails(bytes: Uint8Array): StratalogError | null {
   try {
     const status = google.rpc.Status.decode(bytes)
-    const any = status.details.find((detail) => detail.typeUrl === ERROR_DETAIL_TYPE_URL)
-    return any?.value ? fromErrorDetail(stratalog.v1.ErrorDetail.decode(any.value)) : null
+    const packedDetail = status.details.find((detail) => detail.typeUrl === ERROR_DETAIL_TYPE_URL)
+    return packedDetail?.value ? fromErrorDetail(stratalog.v1.ErrorDetail.decode(packedDetail.value)) : null
   } catch {
     return null
   }

@@ -32,23 +32,23 @@ export class PartReader {
     return this.#isDirect ? part!.subarray(this.#filledBytes) : this.#shared
   }
 
-  /** @param count the number of bytes that were read into the buffer that {@link place} last returned. */
+  /** Processes `count` bytes that were read into the buffer that {@link place} last returned. */
   placed(count: number): void {
-    if (this.#isDirect) this.#filled(this.#part!, count)
+    if (this.#isDirect) this.#onBytesFilled(this.#part!, count)
     else this.push(this.#shared.subarray(0, count))
   }
 
-  /** Takes bytes that were read elsewhere. */
+  /** Processes bytes that were read into another buffer, by copying them. */
   push(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length && this.#part !== null; ) {
       const count = Math.min(bytes.length - at, this.#part.length - this.#filledBytes)
       this.#part.set(bytes.subarray(at, at + count), this.#filledBytes)
       at += count
-      this.#filled(this.#part, count)
+      this.#onBytesFilled(this.#part, count)
     }
   }
 
-  #filled(part: Buffer, count: number): void {
+  #onBytesFilled(part: Buffer, count: number): void {
     this.#filledBytes += count
     if (this.#filledBytes < part.length) return
     // Stays null if the listener throws.

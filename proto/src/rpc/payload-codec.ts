@@ -8,13 +8,14 @@
 import { stratalog } from '../../generated/messages.js'
 import { GatheredMessage } from './gathered-message.ts'
 
-const WIRE_TYPE_BYTES = 2
+const WIRE_TYPE_LENGTH_DELIMITED = 2
+// Protobuf field numbers, named after their message and field.
 const PRODUCE_REQUEST_BATCHES = 3
 const PRODUCE_BATCH_RECORD_BATCH = 4
 const FETCH_RESPONSE_DATA = 1
 const FETCH_DATA_RECORD_BATCHES = 3
 
-/** The record batches are not copied: they must not change until the write is done. */
+/** Serializes a request. The record batches are not copied, so they must not change until the write is done. */
 export function gatherProduceRequest(request: stratalog.v1.ProduceRequest.$Properties): GatheredMessage {
   const { batches, ...rest } = request
   const pieces: Uint8Array[] = [stratalog.v1.ProduceRequest.encode(rest).finish()]
@@ -26,7 +27,7 @@ export function gatherProduceRequest(request: stratalog.v1.ProduceRequest.$Prope
   return new GatheredMessage(pieces)
 }
 
-/** The record batches are not copied: they must not change until the write is done. */
+/** Serializes a response. The record batches are not copied, so they must not change until the write is done. */
 export function gatherFetchResponse(response: stratalog.v1.FetchResponse.$Properties): GatheredMessage {
   const { data: all, ...rest } = response
   const pieces: Uint8Array[] = []
@@ -39,7 +40,7 @@ export function gatherFetchResponse(response: stratalog.v1.FetchResponse.$Proper
   return new GatheredMessage(pieces)
 }
 
-/** An element of a repeated message field: its length, its small fields, and the payload as a bytes field. */
+/** Appends an element of a repeated message field: its length, its small fields, and the payload as a bytes field. */
 function pushNested(
   pieces: Uint8Array[],
   field: number,
@@ -65,7 +66,7 @@ function pushNested(
 }
 
 function writeTag(target: Buffer, position: number, field: number): number {
-  target[position] = (field << 3) | WIRE_TYPE_BYTES
+  target[position] = (field << 3) | WIRE_TYPE_LENGTH_DELIMITED
   return position + 1
 }
 

@@ -11,16 +11,17 @@ const MAGIC_POSITION = 16
 /**
  * The header of the batch at `at`, if the file has all of the batch. The buffer may end before the batch does.
  *
- * @param restBytes the number of bytes in the file from `at` on.
+ * @param remainingFileBytes the number of bytes in the file from `at` on.
  * @returns null if the buffer ends within the header; a reason string if there is no complete batch.
  */
-export function nextBatch(buffer: Buffer, at: number, restBytes: number): BatchHeader | string | null {
-  if (restBytes < RECORD_BATCH_OVERHEAD_BYTES) return `${restBytes} bytes are too few for a batch header`
+export function nextBatch(buffer: Buffer, at: number, remainingFileBytes: number): BatchHeader | string | null {
+  if (remainingFileBytes < RECORD_BATCH_OVERHEAD_BYTES)
+    return `${remainingFileBytes} bytes are too few for a batch header`
   if (buffer.length - at < RECORD_BATCH_OVERHEAD_BYTES) return null
   try {
     const header = readBatchHeader(buffer, at)
-    if (header.sizeBytes <= restBytes) return header
-    return `a batch of ${header.sizeBytes} bytes runs past the end, only ${restBytes} remain`
+    if (header.sizeBytes <= remainingFileBytes) return header
+    return `a batch of ${header.sizeBytes} bytes runs past the end, only ${remainingFileBytes} remain`
   } catch (error) {
     return reasonOf(error)
   }
@@ -37,15 +38,20 @@ export function batchFault(
   at: number,
   sizeBytes: number,
   expectedBaseOffset: number,
-  leastEpoch: number,
+  minLeaderEpoch: number,
 ): string | null {
-  const fault = placeFault(buffer, at, expectedBaseOffset, leastEpoch)
+  const fault = placeFault(buffer, at, expectedBaseOffset, minLeaderEpoch)
   if (fault !== null) return fault
   return verifyBatchCrc(buffer, at, sizeBytes) ? null : 'CRC-32C does not match'
 }
 
 /** Like {@link batchFault}, but without the CRC: only the header of the batch must be in the buffer. */
-export function placeFault(buffer: Buffer, at: number, expectedBaseOffset: number, leastEpoch: number): string | null {
+export function placeFault(
+  buffer: Buffer,
+  at: number,
+  expectedBaseOffset: number,
+  minLeaderEpoch: number,
+): string | null {
   try {
     const magic = buffer[at + MAGIC_POSITION]
     if (magic !== RECORD_BATCH_MAGIC) return `magic is ${magic}, not ${RECORD_BATCH_MAGIC}`
@@ -54,7 +60,7 @@ export function placeFault(buffer: Buffer, at: number, expectedBaseOffset: numbe
     const lastOffset = lastOffsetOf(buffer, at)
     if (lastOffset < baseOffset || !Number.isSafeInteger(lastOffset)) return `last offset is ${lastOffset}`
     const epoch = leaderEpochOf(buffer, at)
-    return epoch < leastEpoch ? `leader epoch is ${epoch} after ${leastEpoch}` : null
+    return epoch < minLeaderEpoch ? `leader epoch is ${epoch} after ${minLeaderEpoch}` : null
   } catch (error) {
     return reasonOf(error)
   }

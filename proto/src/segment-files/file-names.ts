@@ -18,8 +18,8 @@ export function segmentFileName(offset: number, kind: SegmentFileKind): string {
 }
 
 /**
- * @param name without a directory.
- * @returns null for other files.
+ * Parses a file name that is given without its directory.
+ * @returns null if it is not the name of a segment file.
  */
 export function parseSegmentFileName(name: string): { offset: Offset; kind: SegmentFileKind } | null {
   const match = SEGMENT_FILE.exec(name)

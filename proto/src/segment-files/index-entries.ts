@@ -76,7 +76,7 @@ export function writeAbortedIndexEntry(bytes: Buffer, at: number, entry: Aborted
   writeInt64(bytes, at + 18, entry.lastOffset)
 }
 
-/** Values beyond 2^53 are rounded; only corrupt entries hold them. */
+/** Reads an int64. Values beyond 2^53, which only corrupt entries contain, are rounded. */
 function int64At(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * TWO_32 + bytes.readUInt32BE(at + 4)
 }

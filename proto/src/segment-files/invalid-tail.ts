@@ -32,22 +32,22 @@ export interface Corruption {
   readonly evidence: string
   /** The first valid batch after the corruption; null if there is none. */
   readonly next: FoundBatch | null
-  /** The file provably held offsets up to here (exclusive). */
+  /** The end (exclusive) of the offsets that the file provably held. */
   readonly endOffset: number
 }
 
 /**
  * Inspects the rest of a file from `position`, where the batch of `offset` should begin but no valid batch does.
  *
- * @returns null if the rest may be a torn write, or one that is in progress.
+ * @returns null if the rest may be a torn write, or a write that is still in progress.
  */
 export async function findCorruption(file: SegmentBytes, position: number, offset: number): Promise<Corruption | null> {
   const header = await readAt(file, position, HEADER_BYTES)
   if (header.length < HEADER_BYTES) return null
   const claimedEnd = offset + header.readInt32BE(layout.LAST_OFFSET_DELTA_POSITION) + 1
-  const restBytes = file.sizeBytes - position
+  const remainingBytes = file.sizeBytes - position
   const parsed = headerOrNull(header, 0)
-  const looksTorn = parsed?.baseOffset === offset && parsed.sizeBytes > restBytes
+  const looksTorn = parsed?.baseOffset === offset && parsed.sizeBytes > remainingBytes
   // A record value may itself contain an encoded batch. To rule that out, a candidate must have the expected next
   // offset, or be followed by its own successor, or end a file that does not look torn.
   const next = await findValidBatch(file, position + 1, async (found) => {
@@ -60,11 +60,11 @@ export async function findCorruption(file: SegmentBytes, position: number, offse
     const evidence = `a valid batch with offset ${next.header.baseOffset} follows at byte ${next.position}`
     return { evidence, next, endOffset: next.header.lastOffset + 1 }
   }
-  if (await crcMatches(file, position, restBytes)) {
-    return { evidence: `the last ${restBytes} bytes are a complete batch`, next: null, endOffset: claimedEnd }
+  if (await crcMatches(file, position, remainingBytes)) {
+    return { evidence: `the last ${remainingBytes} bytes are a complete batch`, next: null, endOffset: claimedEnd }
   }
   const claimedBytes = header.readInt32BE(layout.BATCH_LENGTH_POSITION) + layout.LOG_OVERHEAD_BYTES
-  if (claimedBytes < HEADER_BYTES || claimedBytes > restBytes) return null
+  if (claimedBytes < HEADER_BYTES || claimedBytes > remainingBytes) return null
   return { evidence: `the file has all ${claimedBytes} bytes of the batch`, next: null, endOffset: offset }
 }
 

@@ -1,19 +1,19 @@
 /** The offset ranges of leader epochs, in the text format of Kafka's LeaderEpochCheckpointFile. */
 import { type LeaderEpoch, type Offset, toLeaderEpoch, toOffset } from '../ids.ts'
 
-/** The leader of `epoch` wrote the batches from `startOffset` (inclusive) up to the next entry's. */
+/** The leader of `epoch` wrote the batches from `startOffset` (inclusive) up to the next entry's start offset. */
 export interface EpochEntry {
   readonly epoch: LeaderEpoch
   readonly startOffset: Offset
 }
 
-/** Version 0, the number of entries, and a line `epoch startOffset` for each. */
+/** Encodes the file: version 0, the number of entries, and a line `epoch startOffset` for each. */
 export function encodeEpochCheckpoint(entries: readonly EpochEntry[]): Buffer {
   const lines = entries.map((entry) => `${entry.epoch} ${entry.startOffset}`)
   return Buffer.from(`${['0', String(entries.length), ...lines].join('\n')}\n`)
 }
 
-/** Null when the text is not well-formed, or epochs or offsets do not grow. */
+/** Decodes the file. Returns null if it is malformed, or if epochs or offsets do not increase. */
 export function decodeEpochCheckpoint(bytes: Buffer): EpochEntry[] | null {
   const [version, count, ...lines] = bytes.toString('latin1').trimEnd().split('\n')
   if (version !== '0' || Number(count) !== lines.length) return null

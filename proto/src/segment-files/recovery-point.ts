@@ -24,7 +24,7 @@ const DIGEST_POSITION = 32
 const CRC_POSITION = 36
 const EPOCH_BYTES = 12
 /** A scratch buffer, reused for each epoch because the digest is needed after every flush. */
-const EPOCH = Buffer.alloc(EPOCH_BYTES)
+const EPOCH_SCRATCH = Buffer.alloc(EPOCH_BYTES)
 const FIRST_APPEND_POSITION = SLOT_BYTES
 const NEWEST_POSITION = SLOT_BYTES + 8
 const TIMES_CRC_POSITION = SLOT_BYTES + 16
@@ -55,9 +55,9 @@ export function digestEpochs(entries: readonly EpochEntry[], from: number, end: 
   let digest = 0
   for (const entry of entries.slice(first)) {
     if (entry.startOffset >= end) break
-    EPOCH.writeInt32BE(entry.epoch, 0)
-    writeInt64(EPOCH, 4, entry.startOffset)
-    digest = crc32c(EPOCH, 0, EPOCH_BYTES, digest)
+    EPOCH_SCRATCH.writeInt32BE(entry.epoch, 0)
+    writeInt64(EPOCH_SCRATCH, 4, entry.startOffset)
+    digest = crc32c(EPOCH_SCRATCH, 0, EPOCH_BYTES, digest)
   }
   return digest
 }
@@ -65,7 +65,7 @@ export function digestEpochs(entries: readonly EpochEntry[], from: number, end: 
 /**
  * Fills `slot`, of {@link RECOVERY_SLOT_BYTES}.
  *
- * @param sequence one more than that of the slot before.
+ * @param sequence the sequence number of the previously written slot, plus 1.
  * @returns the position in the file that the slot belongs to.
  */
 export function encodeRecoveryPoint(slot: Buffer, sequence: number, point: RecoveryPoint): number {

@@ -3,11 +3,11 @@ import { BeanstalkdConnection } from './beanstalkd-connection.ts'
 import type { Client, ClientTarget } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
 
-/** `put`s in flight per tube. */
+/** Maximum number of `put` commands in flight per tube (Beanstalkd's term for a queue). */
 const WINDOW_MAX = 500
 /** Pending `reserve` commands per tube. */
 const READ_AHEAD = 100
-/** Seconds after which a reserved job that was not deleted is redelivered: longer than any load. */
+/** Seconds after which a reserved job that was not deleted is redelivered. This is longer than any benchmark runs. */
 const TIME_TO_RUN_S = 86_400
 
 export const beanstalkdClient: Client = {
@@ -57,7 +57,7 @@ function closeAll(connections: readonly BeanstalkdConnection[]): void {
   for (const connection of connections) connection.close()
 }
 
-/** Resolves when `take` returns false. */
+/** Reserves jobs, passes them to `take` and deletes them, until `take` returns false. */
 async function takeJobs(connection: BeanstalkdConnection, take: (value: Buffer) => boolean): Promise<void> {
   let deleted: Promise<unknown> = Promise.resolve()
   for (;;) {

@@ -4,7 +4,7 @@
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 
-/** `line` excludes the line terminator; `job` has the bytes of a job. */
+/** A server response: its first line without the terminator, and the job body if one follows. */
 export interface BeanstalkdReply {
   readonly line: string
   readonly job: Buffer | null
@@ -12,34 +12,34 @@ export interface BeanstalkdReply {
 
 const LINE_END = '\r\n'
 /** Matches `RESERVED id bytes`. Among the responses to the commands used here, only this one is followed by a job. */
-const WITH_JOB = /^RESERVED \d+ (\d+)$/
+const RESERVED_LINE_PATTERN = /^RESERVED \d+ (\d+)$/
 
 /** Splits the server's byte stream into responses. */
 export class ReplySplitter {
-  #rest: Buffer = Buffer.alloc(0)
+  #unparsedBytes: Buffer = Buffer.alloc(0)
 
   /** @returns the responses that are complete with this chunk */
   push(chunk: Buffer): BeanstalkdReply[] {
-    const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
+    const bytes = this.#unparsedBytes.length === 0 ? chunk : Buffer.concat([this.#unparsedBytes, chunk])
     const replies: BeanstalkdReply[] = []
-    let at = 0
+    let position = 0
     for (;;) {
-      const lineEnd = bytes.indexOf(LINE_END, at)
+      const lineEnd = bytes.indexOf(LINE_END, position)
       if (lineEnd === -1) break
-      const line = bytes.toString('latin1', at, lineEnd)
-      const jobAt = lineEnd + LINE_END.length
-      const jobBytes = WITH_JOB.exec(line)?.[1]
+      const line = bytes.toString('latin1', position, lineEnd)
+      const jobStart = lineEnd + LINE_END.length
+      const jobBytes = RESERVED_LINE_PATTERN.exec(line)?.[1]
       if (jobBytes === undefined) {
         replies.push({ line, job: null })
-        at = jobAt
+        position = jobStart
         continue
       }
-      const jobEnd = jobAt + Number(jobBytes)
+      const jobEnd = jobStart + Number(jobBytes)
       if (bytes.length < jobEnd + LINE_END.length) break
-      replies.push({ line, job: bytes.subarray(jobAt, jobEnd) })
-      at = jobEnd + LINE_END.length
+      replies.push({ line, job: bytes.subarray(jobStart, jobEnd) })
+      position = jobEnd + LINE_END.length
     }
-    this.#rest = bytes.subarray(at)
+    this.#unparsedBytes = bytes.subarray(position)
     return replies
   }
 }

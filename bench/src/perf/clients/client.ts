@@ -34,18 +34,18 @@ export interface Writer extends AsyncDisposable {
    * accepted, and the caller must await the returned promise before the next call.
    */
   enqueue(record: LoadRecord): Promise<void> | undefined
-  /** Resolves when all that was enqueued is acknowledged. Rejects with the first failure. */
+  /** Resolves when all enqueued records are acknowledged. Rejects with the first failure. */
   flush(): Promise<void>
-  /** Resolves when this record is acknowledged. It is sent immediately, for the lowest latency. */
+  /** Sends a record immediately, for the lowest latency, and resolves when it is acknowledged. */
   send(record: LoadRecord): Promise<void>
 }
 
 /** Called for each record read. The value is valid only during the call. Returns false to stop reading. */
-export type TakeValue = (partition: number, value: Buffer) => boolean
+export type ValueHandler = (partition: number, value: Buffer) => boolean
 
 export interface Reader extends AsyncDisposable {
   /** Delivers every record from the beginning of each partition, in order. */
-  read(take: TakeValue): Promise<void>
+  read(take: ValueHandler): Promise<void>
 }
 
 /**
@@ -54,9 +54,9 @@ export interface Reader extends AsyncDisposable {
  * @param start starts reading, and must call `deliver` for each record
  * @returns resolves when `take` has returned false; rejects with the first failure of `take` or `start`
  */
-export function readByCallback(take: TakeValue, start: (deliver: TakeValue) => Promise<unknown>): Promise<void> {
+export function readByCallback(take: ValueHandler, start: (deliver: ValueHandler) => Promise<unknown>): Promise<void> {
   return new Promise((resolve, reject) => {
-    const deliver: TakeValue = (partition, value) => {
+    const deliver: ValueHandler = (partition, value) => {
       try {
         if (take(partition, value)) return true
         resolve()

@@ -1,9 +1,9 @@
-/** `kafkajs`, a client library for Apache Kafka, from the peers directory. */
+/** Benchmark client for `kafkajs`, a Kafka library that is loaded from the competitors' install directory. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Batching, type Client, readByCallback } from './client.ts'
-import { type PlacedRecord, RequestWriter } from './request-writer.ts'
+import { type PartitionedRecord, RequestWriter } from './request-writer.ts'
 
 interface KafkaJs {
   readonly Kafka: new (
@@ -17,12 +17,12 @@ interface KafkaJs {
   readonly CompressionTypes: { readonly None: number; readonly GZIP: number }
 }
 
-interface Connected {
+interface Connectable {
   connect(): Promise<void>
   disconnect(): Promise<void>
 }
 
-interface KafkaJsAdmin extends Connected {
+interface KafkaJsAdmin extends Connectable {
   fetchTopicMetadata(options: { readonly topics: readonly string[] }): Promise<{
     readonly topics: readonly {
       readonly partitions: readonly { readonly partitionId: number; readonly leader: number }[]
@@ -30,16 +30,16 @@ interface KafkaJsAdmin extends Connected {
   }>
 }
 
-interface KafkaJsProducer extends Connected {
+interface KafkaJsProducer extends Connectable {
   send(options: {
     readonly topic: string
-    readonly messages: readonly PlacedRecord[]
+    readonly messages: readonly PartitionedRecord[]
     readonly acks: number
     readonly compression: number
   }): Promise<unknown>
 }
 
-interface KafkaJsConsumer extends Connected {
+interface KafkaJsConsumer extends Connectable {
   subscribe(options: { readonly topics: readonly string[]; readonly fromBeginning: boolean }): Promise<void>
   run(options: {
     readonly autoCommit: boolean
@@ -62,7 +62,7 @@ const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
 const FETCH_WAIT_MS = 5
 /** The retry times of Kafka's own producer, which retries indefinitely when it is idempotent. */
 const RETRY = { initialRetryTime: 100, maxRetryTime: 1000, retries: Number.MAX_SAFE_INTEGER }
-const ALL_IN_SYNC = -1
+const ACKS_ALL = -1
 
 export const kafkajsClient: Client = {
   openWriter: async ({ address, topic, partitionCount, batching }) => {
@@ -75,30 +75,34 @@ export const kafkajsClient: Client = {
       leaders: await leadersOf(kafka.admin(), topic),
       partitionOfKey: (key) => partitionForKey(key ?? Buffer.alloc(0), partitionCount),
       sendRequest: async (messages) => {
-        await producer.send({ topic, messages, acks: ALL_IN_SYNC, compression })
+        await producer.send({ topic, messages, acks: ACKS_ALL, compression })
       },
       close: () => producer.disconnect(),
     })
   },
   openReader: async ({ address, topic }) => {
     const { kafka } = await connect(address)
-    const fetching = { minBytes: 1, maxBytesPerPartition: FETCH_PARTITION_BYTES_MAX, maxWaitTimeInMs: FETCH_WAIT_MS }
-    const consumer = kafka.consumer({ groupId: randomUUID(), ...fetching })
+    const fetchOptions = {
+      minBytes: 1,
+      maxBytesPerPartition: FETCH_PARTITION_BYTES_MAX,
+      maxWaitTimeInMs: FETCH_WAIT_MS,
+    }
+    const consumer = kafka.consumer({ groupId: randomUUID(), ...fetchOptions })
     await consumer.connect()
     await consumer.subscribe({ topics: [topic], fromBeginning: true })
-    let begin: (onBatch: (batch: Batch) => void) => void = () => {}
-    const begun = new Promise<(batch: Batch) => void>((resolve) => {
-      begin = resolve
+    let setBatchHandler: (onBatch: (batch: Batch) => void) => void = () => {}
+    const batchHandler = new Promise<(batch: Batch) => void>((resolve) => {
+      setBatchHandler = resolve
     })
     const { on, events, run } = consumer
     const joined = new Promise<void>((resolve) => void on(events.GROUP_JOIN, () => resolve()))
     // The first batch waits until `read` is called.
-    await run({ autoCommit: false, eachBatch: async ({ batch }) => (await begun)(batch) })
+    await run({ autoCommit: false, eachBatch: async ({ batch }) => (await batchHandler)(batch) })
     await joined
     return {
       read: (take) =>
         readByCallback(take, async (deliver) => {
-          begin(({ partition, messages }) => {
+          setBatchHandler(({ partition, messages }) => {
             messages.every(({ value }) => deliver(partition, value))
           })
         }),

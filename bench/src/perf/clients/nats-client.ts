@@ -1,12 +1,12 @@
 /**
- * `@nats-io/jetstream`, from the peers directory. Each record is published and acknowledged individually, so throughput
- * depends on the number in flight.
+ * Benchmark client for `@nats-io/jetstream`, which is loaded from the competitors' install directory. Each record is
+ * published and acknowledged individually, so throughput depends on the number of records in flight.
  *
  * Fast ingest (NATS 2.14), which acknowledges hundreds of records at once, is not used. The library exposes it only to
  * its companion packages, and in two runs under load the server did not respond.
  */
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
-import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
+import { type Client, type ClientTarget, readByCallback, type ValueHandler } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
 
 interface Connection {
@@ -16,7 +16,7 @@ interface Connection {
 interface JetStream {
   publish(subject: string, value: Buffer, options: { readonly timeout: number }): Promise<unknown>
   readonly consumers: {
-    /** Without a name: a consumer that reads the whole stream in order. */
+    /** Called without a consumer name, this returns an ordered consumer that reads the whole stream. */
     get(stream: string): Promise<{ consume(options: ConsumeOptions): Promise<unknown> }>
   }
 }
@@ -36,16 +36,16 @@ export const WINDOW_MAX = 500
  * behind a whole window of records that are synced one by one.
  */
 const WINDOW_TIMEOUT_MS = 60_000
-/** The library's default, so that a single record is retried soon after its server has died. */
+/** Timeout of an individually awaited publish. The library's short default allows a prompt retry if the server dies. */
 const SINGLE_TIMEOUT_MS = 5_000
 const CONNECTION_OPTIONS = {
-  /** When its server has died, a client tries the next immediately, not after the library's two seconds. */
+  /** When its server has died, a client tries the next server without the library's default delay of two seconds. */
   reconnectTimeWait: 50,
   maxReconnectAttempts: -1,
   /** By default each publish captures a stack trace, which takes at least half of the client's time. */
   noAsyncTraces: true,
 }
-/** Records that a consumer requests ahead. */
+/** Number of records that a consumer prefetches. */
 const READ_AHEAD = 10_000
 
 export function streamOf(topic: string, partition: number): string {
@@ -59,20 +59,20 @@ export function subjectOf(topic: string, partition: number): string {
 export const natsClient: Client = {
   openWriter: async (target) => {
     const { connection, jetStream } = await connect(target)
-    const publishWithin = (timeout: number) => (partition: number, value: Buffer) =>
+    const publisherWithTimeout = (timeout: number) => (partition: number, value: Buffer) =>
       jetStream.publish(subjectOf(target.topic, partition), value, { timeout })
     return new WindowWriter({
       partitionCount: target.partitionCount,
       windowMax: WINDOW_MAX * target.partitionCount,
-      sendRecord: publishWithin(WINDOW_TIMEOUT_MS),
-      sendSingle: publishWithin(SINGLE_TIMEOUT_MS),
+      sendRecord: publisherWithTimeout(WINDOW_TIMEOUT_MS),
+      sendSingle: publisherWithTimeout(SINGLE_TIMEOUT_MS),
       close: () => connection.close(),
     })
   },
   openReader: async (target) => {
     const { connection, jetStream } = await connect(target)
     const { topic, partitionCount } = target
-    const consume = async (partition: number, deliver: TakeValue): Promise<void> => {
+    const consume = async (partition: number, deliver: ValueHandler): Promise<void> => {
       const consumer = await jetStream.consumers.get(streamOf(topic, partition))
       const callback = ({ data }: { readonly data: Uint8Array }): void => {
         deliver(partition, Buffer.from(data.buffer, data.byteOffset, data.length))

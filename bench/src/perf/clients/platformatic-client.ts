@@ -1,10 +1,10 @@
-/** `@platformatic/kafka`, a client library for Apache Kafka, from the peers directory. */
+/** Benchmark client for `@platformatic/kafka`, a library that is loaded from the competitors' install directory. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
-import { retried } from '../../retried.ts'
+import { withRetries } from '../../retried.ts'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Client, type Reader, readByCallback } from './client.ts'
-import { type PlacedRecord, RequestWriter } from './request-writer.ts'
+import { type PartitionedRecord, RequestWriter } from './request-writer.ts'
 
 interface PlatformaticKafka {
   readonly Producer: new (options: object) => PlatformaticProducer
@@ -37,10 +37,10 @@ const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
 
 export const platformaticClient: Client = {
   openWriter: async ({ address, topic, partitionCount, batching }) => {
-    const { Producer } = await load()
-    const producer = new Producer({ ...connectionOf(address), idempotent: true })
+    const { Producer } = await loadLibrary()
+    const producer = new Producer({ ...connectionOptions(address), idempotent: true })
     const { topics } = await producer.metadata({ topics: [topic] })
-    const messageOf = ({ partition, key, value }: PlacedRecord) =>
+    const messageOf = ({ partition, key, value }: PartitionedRecord) =>
       key === null ? { topic, partition, value } : { topic, partition, key, value }
     return new RequestWriter({
       batching,
@@ -52,13 +52,16 @@ export const platformaticClient: Client = {
       close: () => producer.close(),
     })
   },
-  openReader: ({ address, topic }) => retried(() => joinedReader(address, topic)),
+  openReader: ({ address, topic }) => withRetries(() => openGroupReader(address, topic)),
 }
 
-/** Rejects while the group coordinator is unavailable, for example while a new cluster creates its offsets topic. */
-async function joinedReader(address: string, topic: string): Promise<Reader> {
-  const { Consumer } = await load()
-  const consumer = new Consumer({ ...connectionOf(address), groupId: randomUUID() })
+/**
+ * Joins a new consumer group and returns its reader. Rejects while the group coordinator is unavailable, for example
+ * while a new cluster creates its offsets topic.
+ */
+async function openGroupReader(address: string, topic: string): Promise<Reader> {
+  const { Consumer } = await loadLibrary()
+  const consumer = new Consumer({ ...connectionOptions(address), groupId: randomUUID() })
   const options = { autocommit: false, minBytes: 1, maxBytesPerPartition: FETCH_PARTITION_BYTES_MAX }
   try {
     const stream = await consumer.consume({ topics: [topic], mode: 'earliest', ...options })
@@ -80,11 +83,11 @@ async function joinedReader(address: string, topic: string): Promise<Reader> {
   }
 }
 
-function load(): Promise<PlatformaticKafka> {
+function loadLibrary(): Promise<PlatformaticKafka> {
   return importCompetitorPackage<PlatformaticKafka>('@platformatic/kafka')
 }
 
-function connectionOf(address: string): object {
+function connectionOptions(address: string): object {
   return {
     clientId: 'bench',
     bootstrapBrokers: address.split(','),

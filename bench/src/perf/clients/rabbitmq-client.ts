@@ -1,12 +1,13 @@
 /**
- * `rabbitmq-client`, from the peers directory. It uses AMQP for both quorum queues and streams. Streams also have a
- * faster native protocol, but its only Node library needs RabbitMQ 3.11, which Debian does not ship.
+ * Benchmark client for `rabbitmq-client`, which is loaded from the competitors' install directory. It uses AMQP for
+ * both quorum queues and streams. Streams also have a faster native protocol, but the only Node library for that
+ * protocol needs RabbitMQ 3.11, which Debian does not ship.
  *
  * Queue `i` is declared on node `i % nodeCount`, which becomes its leader. It is written and read through that node, so
  * records are not forwarded. The window and prefetch sizes come from RabbitMQ's own benchmarks. AMQP has no batches.
  */
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
-import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
+import { type Client, type ClientTarget, readByCallback, type ValueHandler } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
 
 interface Connection {
@@ -30,6 +31,7 @@ interface Message {
   readonly body: Buffer
 }
 
+/** Maximum number of unconfirmed publishes per queue. */
 const WINDOW_MAX = 3000
 const PREFETCH_COUNT = 3000
 /** Records that one acknowledgement of a consumer covers. */
@@ -64,7 +66,7 @@ function clientOf(kind: QueueKind): Client {
     openReader: async (target) => {
       const { channels, close } = await openChannels(target)
       const { consumeArguments } = QUEUE_KINDS[kind]
-      const consume = async (channel: Channel, partition: number, deliver: TakeValue): Promise<void> => {
+      const consume = async (channel: Channel, partition: number, deliver: ValueHandler): Promise<void> => {
         await channel.basicQos({ prefetchCount: PREFETCH_COUNT })
         const source = { queue: queueOf(target.topic, partition), arguments: consumeArguments }
         await channel.basicConsume(source, ({ deliveryTag, body }) => {
@@ -105,7 +107,7 @@ function queueOf(topic: string, partition: number): string {
   return `${topic}-${partition}`
 }
 
-/** A channel for each partition, over one connection to each node. */
+/** Opens a channel for each partition, over one connection to each node. */
 async function openChannels({ address, partitionCount }: Omit<ClientTarget, 'batching'>): Promise<{
   readonly channels: readonly Channel[]
   readonly close: () => Promise<void>

@@ -1,25 +1,26 @@
 /**
- * `ioredis`, from the peers directory: a record is an entry of its partition's stream.
+ * Benchmark client for `ioredis`, which is loaded from the competitors' install directory. Each partition is a Redis
+ * stream, and each record is a stream entry.
  *
  * Each batch is added by one script call, which measured 3 to 7 times as fast as a pipeline of `XADD` commands. The
  * server processes a pipeline 16 KiB at a time and, with `appendfsync always`, syncs after each piece.
  */
 import { partitionForKey } from '@stratalog/proto'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
-import type { Client, ClientTarget, TakeValue } from './client.ts'
+import type { Client, ClientTarget, ValueHandler } from './client.ts'
 import { RequestWriter } from './request-writer.ts'
 
 interface Redis {
   call(command: string, args: readonly (string | number | Buffer)[]): Promise<unknown>
-  /** Strings of the reply as buffers. Null on a timeout. */
+  /** Runs `XREAD` and returns the strings of the reply as buffers, or null on a timeout. */
   xreadBuffer(...args: readonly (string | number)[]): Promise<readonly StreamReply[] | null>
   disconnect(): void
 }
 
 type StreamReply = readonly [name: Buffer, entries: readonly (readonly [id: Buffer, fields: readonly Buffer[]])[]]
 
-const ADD_ALL = "for _, value in ipairs(ARGV) do redis.call('XADD', KEYS[1], '*', 'v', value) end"
-const BEGINNING = '0'
+const ADD_BATCH_SCRIPT = "for _, value in ipairs(ARGV) do redis.call('XADD', KEYS[1], '*', 'v', value) end"
+const STREAM_START_ID = '0'
 const READ_COUNT = 1000
 const FOREVER_MS = 0
 
@@ -30,12 +31,17 @@ export const redisClient: Client = {
     const streams = streamsOf(target)
     return new RequestWriter({
       batching,
-      // Each partition has requests of its own: a call of the script writes to one stream.
+      // A script call writes to one stream. Giving each partition a different "leader" keeps their requests separate.
       leaders: streams.map((_, partition) => partition),
       requestsMax: batching.inFlightMax,
       partitionOfKey: (key) => partitionForKey(key ?? Buffer.alloc(0), partitionCount),
       sendRequest: async (records) => {
-        await redis.call('EVAL', [ADD_ALL, 1, streams[records[0]!.partition]!, ...records.map(({ value }) => value)])
+        await redis.call('EVAL', [
+          ADD_BATCH_SCRIPT,
+          1,
+          streams[records[0]!.partition]!,
+          ...records.map(({ value }) => value),
+        ])
       },
       close: async () => redis.disconnect(),
     })
@@ -59,8 +65,8 @@ function streamsOf({ topic, partitionCount }: ClientTarget): string[] {
   return Array.from({ length: partitionCount }, (_, partition) => `${topic}-${partition}`)
 }
 
-async function readStreams(redis: Redis, streams: readonly string[], take: TakeValue): Promise<void> {
-  const lastIds = streams.map(() => BEGINNING)
+async function readStreams(redis: Redis, streams: readonly string[], take: ValueHandler): Promise<void> {
+  const lastIds = streams.map(() => STREAM_START_ID)
   const readNext = () => redis.xreadBuffer('COUNT', READ_COUNT, 'BLOCK', FOREVER_MS, 'STREAMS', ...streams, ...lastIds)
   let next = readNext()
   for (;;) {

@@ -8,7 +8,7 @@
 import type { Batching, LoadRecord, Writer } from './client.ts'
 import { UnacknowledgedBytes } from './unacknowledged-bytes.ts'
 
-export type PlacedRecord = LoadRecord & { readonly partition: number }
+export type PartitionedRecord = LoadRecord & { readonly partition: number }
 
 export interface RequestWriterOptions {
   readonly batching: Batching
@@ -17,12 +17,12 @@ export interface RequestWriterOptions {
   /** Requests in flight per broker. Defaults to 1, the limit of the idempotent producers in Node's Kafka libraries. */
   readonly requestsMax?: number
   readonly partitionOfKey: (key: Buffer | null) => number
-  readonly sendRequest: (records: readonly PlacedRecord[]) => Promise<void>
+  readonly sendRequest: (records: readonly PartitionedRecord[]) => Promise<void>
   readonly close: () => Promise<void>
 }
 
 interface Batch {
-  readonly records: PlacedRecord[]
+  readonly records: PartitionedRecord[]
   bytes: number
   readyAtMs: number
   /**
@@ -34,10 +34,10 @@ interface Batch {
 interface BrokerQueue {
   /** Batches by partition, oldest first; all but the last are full. */
   readonly queues: Map<number, Batch[]>
-  requestCount: number
+  inFlightCount: number
   timer: NodeJS.Timeout | null
-  /** Whether ready batches are sent at the end of the current tick. */
-  isWoken: boolean
+  /** Whether a send is scheduled for the end of the current tick. */
+  isSendScheduled: boolean
 }
 
 export class RequestWriter implements Writer {
@@ -51,7 +51,7 @@ export class RequestWriter implements Writer {
     this.#options = options
     this.#requestsMax = options.requestsMax ?? 1
     for (const leader of options.leaders) {
-      this.#brokerQueues.set(leader, { queues: new Map(), requestCount: 0, timer: null, isWoken: false })
+      this.#brokerQueues.set(leader, { queues: new Map(), inFlightCount: 0, timer: null, isSendScheduled: false })
     }
   }
 
@@ -63,13 +63,13 @@ export class RequestWriter implements Writer {
     else brokerQueue.timer ??= setTimeout(() => this.#onTimer(brokerQueue), lingerMs)
     return this.#unacknowledged.hasCapacity
       ? undefined
-      : this.#unacknowledged.until(() => this.#unacknowledged.hasCapacity)
+      : this.#unacknowledged.waitUntil(() => this.#unacknowledged.hasCapacity)
   }
 
   async flush(): Promise<void> {
     this.#isFlushing = true
     for (const brokerQueue of this.#brokerQueues.values()) this.#sendNext(brokerQueue)
-    await this.#unacknowledged.until(() => this.#unacknowledged.isEmpty)
+    await this.#unacknowledged.waitUntil(() => this.#unacknowledged.isEmpty)
     this.#isFlushing = false
   }
 
@@ -109,10 +109,10 @@ export class RequestWriter implements Writer {
 
   /** Schedules a send for the end of the current tick, so that the records added in this tick share a request. */
   #scheduleSend(brokerQueue: BrokerQueue): void {
-    if (brokerQueue.isWoken || brokerQueue.requestCount >= this.#requestsMax) return
-    brokerQueue.isWoken = true
+    if (brokerQueue.isSendScheduled || brokerQueue.inFlightCount >= this.#requestsMax) return
+    brokerQueue.isSendScheduled = true
     queueMicrotask(() => {
-      brokerQueue.isWoken = false
+      brokerQueue.isSendScheduled = false
       this.#sendNext(brokerQueue)
     })
   }
@@ -123,17 +123,17 @@ export class RequestWriter implements Writer {
   }
 
   #sendNext(brokerQueue: BrokerQueue): void {
-    while (brokerQueue.requestCount < this.#requestsMax) {
+    while (brokerQueue.inFlightCount < this.#requestsMax) {
       const batches = this.#takeReady(brokerQueue)
       if (batches.length === 0) {
-        this.#sendLater(brokerQueue)
+        this.#startLingerTimer(brokerQueue)
         return
       }
-      brokerQueue.requestCount++
+      brokerQueue.inFlightCount++
       const records = batches.length === 1 ? batches[0]!.records : batches.flatMap((batch) => batch.records)
       this.#options.sendRequest(records).then(
-        () => this.#onAcknowledged(brokerQueue, batches, null),
-        (error: Error) => this.#onAcknowledged(brokerQueue, batches, error),
+        () => this.#onResponse(brokerQueue, batches, null),
+        (error: Error) => this.#onResponse(brokerQueue, batches, error),
       )
     }
   }
@@ -152,16 +152,16 @@ export class RequestWriter implements Writer {
     return taken
   }
 
-  #sendLater(brokerQueue: BrokerQueue): void {
+  #startLingerTimer(brokerQueue: BrokerQueue): void {
     if (brokerQueue.queues.size === 0 || brokerQueue.timer !== null) return
     const readyAtMs = Math.min(...[...brokerQueue.queues.values()].map(([batch]) => batch!.readyAtMs))
     brokerQueue.timer = setTimeout(() => this.#onTimer(brokerQueue), Math.max(0, readyAtMs - performance.now()))
   }
 
-  #onAcknowledged(brokerQueue: BrokerQueue, batches: readonly Batch[], error: Error | null): void {
-    brokerQueue.requestCount--
+  #onResponse(brokerQueue: BrokerQueue, batches: readonly Batch[], error: Error | null): void {
+    brokerQueue.inFlightCount--
     for (const { bytes, waiters } of batches) {
-      this.#unacknowledged.acknowledged(bytes, error)
+      this.#unacknowledged.release(bytes, error)
       for (const onAcknowledged of waiters) onAcknowledged(error)
     }
     this.#sendNext(brokerQueue)

@@ -1,7 +1,7 @@
 /** Stratalog's own producer and consumer. */
 import { type Consumer, createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
-import type { Client, ClientTarget, LoadRecord, TakeValue, Writer } from './client.ts'
+import type { Client, ClientTarget, LoadRecord, ValueHandler, Writer } from './client.ts'
 
 export const stratalogClient: Client = {
   openWriter: async (target) => new StratalogWriter(target),
@@ -61,7 +61,7 @@ class StratalogWriter implements Writer {
   }
 }
 
-async function read(consumer: Consumer, topic: string, take: TakeValue): Promise<void> {
+async function read(consumer: Consumer, topic: string, take: ValueHandler): Promise<void> {
   const subscription = await consumer.assign({ topics: [topic], from: 'earliest' })
   for await (const { partition, records } of subscription.batches()) {
     for (const { value } of records) {

@@ -24,15 +24,19 @@ export class UnacknowledgedBytes {
     this.#bytes += bytes
   }
 
-  /** @param error the failure of the write, or null if the bytes were acknowledged */
-  acknowledged(bytes: number, error: Error | null): void {
+  /**
+   * Subtracts the bytes of a finished write and wakes the waiters.
+   *
+   * @param error the failure of the write, or null if the bytes were acknowledged
+   */
+  release(bytes: number, error: Error | null): void {
     this.#bytes -= bytes
     this.#failure ??= error
     for (const resolve of this.#waiters.splice(0)) resolve()
   }
 
   /** Waits for acknowledgements until `isTrue` returns true. Rejects if any write has failed, even before this call. */
-  async until(isTrue: () => boolean): Promise<void> {
+  async waitUntil(isTrue: () => boolean): Promise<void> {
     while (!isTrue() && this.#failure === null) await new Promise<void>((resolve) => this.#waiters.push(resolve))
     this.throwIfFailed()
   }

@@ -5,8 +5,9 @@ import { UnacknowledgedBytes } from './unacknowledged-bytes.ts'
 
 export interface WindowWriterOptions {
   readonly partitionCount: number
+  /** Maximum number of records in flight, across all partitions. */
   readonly windowMax: number
-  /** Sends immediately; records of a partition arrive in the order of the calls. Resolves when it is acknowledged. */
+  /** Sends a record immediately and resolves when it is acknowledged. A partition's records arrive in call order. */
   readonly sendRecord: (partition: number, value: Buffer) => Promise<unknown>
   /** Sends a record that the caller awaits individually. Defaults to `sendRecord`. */
   readonly sendSingle?: (partition: number, value: Buffer) => Promise<unknown>
@@ -32,11 +33,11 @@ export class WindowWriter implements Writer {
       () => this.#onAcknowledged(length, null),
       (error: Error) => this.#onAcknowledged(length, error),
     )
-    return this.#hasCapacity ? undefined : this.#unacknowledged.until(() => this.#hasCapacity)
+    return this.#hasCapacity ? undefined : this.#unacknowledged.waitUntil(() => this.#hasCapacity)
   }
 
   async flush(): Promise<void> {
-    await this.#unacknowledged.until(() => this.#inFlightCount === 0)
+    await this.#unacknowledged.waitUntil(() => this.#inFlightCount === 0)
   }
 
   async send(record: LoadRecord): Promise<void> {
@@ -58,6 +59,6 @@ export class WindowWriter implements Writer {
 
   #onAcknowledged(length: number, error: Error | null): void {
     this.#inFlightCount--
-    this.#unacknowledged.acknowledged(length, error)
+    this.#unacknowledged.release(length, error)
   }
 }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, createClient } from '@stratalog/client'
 import { AdminService } from '@stratalog/proto'
 
-const DEADLINE_MS = 180_000
+const WAIT_TIMEOUT_MS = 180_000
 const CALL_TIMEOUT_MS = 5_000
 /** Pause between checks, because each check adds load to every broker. */
 const PAUSE_MS = 50
@@ -14,11 +14,11 @@ const PAUSE_MS = 50
  */
 export async function waitForPartitions(bootstrap: string, topic: string, partitionCount: number): Promise<void> {
   await using client = createClient({ bootstrap, requestTimeoutMs: CALL_TIMEOUT_MS })
-  const deadlineMs = performance.now() + DEADLINE_MS
+  const deadlineMs = performance.now() + WAIT_TIMEOUT_MS
   for (;;) {
     const problem = await findProblem(client, topic, partitionCount)
     if (problem === null) return
-    if (performance.now() > deadlineMs) throw new Error(`after ${DEADLINE_MS / 1000} s ${problem}`)
+    if (performance.now() > deadlineMs) throw new Error(`after ${WAIT_TIMEOUT_MS / 1000} s ${problem}`)
     await sleep(PAUSE_MS)
   }
 }
@@ -27,11 +27,11 @@ async function findProblem(client: Client, topic: string, partitionCount: number
   try {
     const { partitions } = await client.call(AdminService.describePartitions, { topics: [topic] })
     if (partitions.length < partitionCount) return `${partitions.length} of ${partitionCount} partitions are known`
-    const troubled = partitions.filter(({ problems, replicas }) => {
-      const behind = replicas?.some(({ live, caughtUp }) => live !== true || caughtUp !== true)
-      return (problems?.length ?? 0) > 0 || behind !== false
+    const unhealthy = partitions.filter(({ problems, replicas }) => {
+      const hasLaggingReplica = replicas?.some(({ live, caughtUp }) => live !== true || caughtUp !== true)
+      return (problems?.length ?? 0) > 0 || hasLaggingReplica !== false
     })
-    return troubled.length === 0 ? null : `${troubled.length} of ${partitionCount} partitions have problems`
+    return unhealthy.length === 0 ? null : `${unhealthy.length} of ${partitionCount} partitions have problems`
   } catch (error) {
     return `the cluster does not answer: ${error instanceof Error ? error.message : String(error)}`
   }

@@ -9,7 +9,7 @@ const CHANGE_TIMEOUT_MS = 120_000
 const REGISTRATION_TIMEOUT_MS = 30_000
 const RETRY_PAUSE_MS = 50
 
-/** Resolves when the topic exists, or, if the request timed out, when all of its partitions are served. */
+/** Creates a topic. If the request times out, waits until all partitions of the topic are served. */
 export async function createTopic(
   bootstrap: string,
   topic: NewTopic & { readonly partitionCount: number },

@@ -67,7 +67,10 @@ interface BatchSpan {
   readonly isEmpty: boolean
 }
 
-/** Compaction merges adjacent empty batches, at different times on each replica. */
+/**
+ * Appends a batch to the list. Adjacent empty batches of one epoch are merged, because compaction merges them at a
+ * different time on each replica.
+ */
 function addBatch(
   batches: BatchSpan[],
   { baseOffset, lastOffset, leaderEpoch, recordCount, control }: BatchHeader,

@@ -31,6 +31,7 @@ export interface KeyWriterOptions {
 const BATCH_RECORD_COUNT = 2_000
 
 export class KeyWriter {
+  /** The last acknowledged update of each key. */
   readonly last: Map<string, KeyUpdate> = new Map()
   writtenCount = 0
   readonly #options: KeyWriterOptions
@@ -49,7 +50,7 @@ export class KeyWriter {
     }
   }
 
-  /** Resolves when every record sent so far is acknowledged and stored in {@link last}. Rejects if one was rejected. */
+  /** Resolves when every record sent so far is acknowledged and in {@link last}. Rejects if a send failed. */
   acknowledged(): Promise<void> {
     return this.#batchInFlight
   }

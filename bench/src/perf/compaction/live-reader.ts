@@ -3,7 +3,7 @@
  * The last pass begins when everything is written.
  */
 import { createConsumer } from '@stratalog/consumer'
-import { retried } from '../../retried.ts'
+import { withRetries } from '../../retried.ts'
 import type { KeyWriter } from './key-writer.ts'
 import { assertSuperseded, PassCheck } from './pass-check.ts'
 
@@ -25,7 +25,7 @@ export class LiveReader {
     this.#writer = writer
   }
 
-  /** To be called when everything is written: {@link run} resolves after the present pass and one more. */
+  /** Makes {@link run} resolve after the current pass and one more. Call this when all records are written. */
   stop(): void {
     this.#stopped = true
   }
@@ -35,20 +35,20 @@ export class LiveReader {
     let [passCount, recordCount] = [0, 0]
     for (let isLast = false; !isLast; passCount++) {
       isLast = this.#stopped
-      recordCount += await this.#pass()
+      recordCount += await this.#readAndCheckPass()
     }
     return { passCount, recordCount }
   }
 
-  async #pass(): Promise<number> {
+  async #readAndCheckPass(): Promise<number> {
     const acknowledged = new Map(this.#writer.last)
     const check = new PassCheck()
     await using consumer = createConsumer({ bootstrap: this.#bootstrap })
-    const everything = { topics: [this.#topic], from: 'earliest', until: 'end' } as const
+    const wholeTopic = { topics: [this.#topic], from: 'earliest', until: 'end' } as const
     // Retry, because on a busy machine a broker restart can take longer than the client's timeout.
-    const subscription = await retried(() => consumer.assign(everything))
+    const subscription = await withRetries(() => consumer.assign(wholeTopic))
     const endOffset = subscription.assignment[0]?.endOffset ?? 0
-    for await (const record of subscription) check.take(record)
+    for await (const record of subscription) check.checkRecord(record)
     const unseen = check.unseen(acknowledged)
     if (unseen.size > 0) {
       // The updates that superseded the unseen ones may be in the log but not yet acknowledged.

@@ -14,7 +14,7 @@ function update(offset: number, value: string | null = '7...'): ReadonlyMap<stri
 
 function passOver(...records: ReturnType<typeof record>[]): PassCheck {
   const check = new PassCheck()
-  for (const each of records) check.take(each)
+  for (const each of records) check.checkRecord(each)
   return check
 }
 

@@ -18,31 +18,31 @@ type UpdatesByKey = ReadonlyMap<string, KeyUpdate>
 export class PassCheck {
   recordCount = 0
   #lastOffset = -1
-  readonly #lastOffsets = new Map<string, number>()
-  /** Number of each key's last update; tombstones have none. */
-  readonly #lastSequences = new Map<string, number>()
+  readonly #lastOffsetByKey = new Map<string, number>()
+  /** The sequence number of each key's last update. Tombstones carry no sequence number. */
+  readonly #lastSequenceByKey = new Map<string, number>()
 
-  take({ offset, key, value }: SeenRecord): void {
+  checkRecord({ offset, key, value }: SeenRecord): void {
     if (offset <= this.#lastOffset) throw new Error(`offset ${offset} follows ${this.#lastOffset}`)
     this.#lastOffset = offset
     this.recordCount++
     const name = key?.toString() ?? ''
-    this.#lastOffsets.set(name, offset)
+    this.#lastOffsetByKey.set(name, offset)
     if (value === null) return
     const sequence = Number.parseInt(value.toString(), 10)
-    const previous = this.#lastSequences.get(name) ?? -1
+    const previous = this.#lastSequenceByKey.get(name) ?? -1
     if (!(sequence > previous)) throw new Error(`update ${sequence} of ${name} at ${offset} follows ${previous}`)
-    this.#lastSequences.set(name, sequence)
+    this.#lastSequenceByKey.set(name, sequence)
   }
 
   /**
    * Returns the updates for which the pass read no record of the same key at that offset or later. Tombstones are
-   * excluded, because they may have been removed. Updates with an unknown offset (-1) are checked in the files at the
-   * end.
+   * excluded, because they may have been removed. Updates with an unknown offset (-1) are checked in the segment
+   * files at the end of the run.
    */
   unseen(acknowledged: UpdatesByKey): UpdatesByKey {
     const isUnseen = ([key, { offset, value }]: [string, KeyUpdate]): boolean =>
-      value !== null && (this.#lastOffsets.get(key) ?? -1) < offset
+      value !== null && (this.#lastOffsetByKey.get(key) ?? -1) < offset
     return new Map([...acknowledged].filter(isUnseen))
   }
 }

@@ -7,6 +7,7 @@ import { readRun } from '../results/stored-runs.ts'
 import { BAND_MIN, type Change, compareSamples, ROUNDS_MIN } from './compare.ts'
 
 interface CompareFlags {
+  /** The baseline contender. If set, ratios to this contender are compared instead of absolute values. */
   readonly beside?: string
   readonly failOnWorse: boolean
 }
@@ -33,21 +34,21 @@ export function compareCommand(): Command {
     })
 }
 
-function renderChanges(changes: readonly Change[], beside?: string): string {
-  const title = beside === undefined ? 'Medians' : `Medians of the ratios to ${beside}`
+function renderChanges(changes: readonly Change[], baseline?: string): string {
+  const title = baseline === undefined ? 'Medians' : `Medians of the ratios to ${baseline}`
   const head = ['case', 'contender', 'figure', 'before', 'after', 'change', 'noise', 'verdict']
   const rows = changes.map(({ cell, durabilityClass, contender, figure, ...change }) => {
-    const digits = beside === undefined ? FIGURES[figure].digits : RATIO_DIGITS
+    const digits = baseline === undefined ? FIGURES[figure].digits : RATIO_DIGITS
     return [
       ...[cell, `${contender} ${durabilityClass}`, FIGURES[figure].title],
-      ...[numberCell(change.before, digits), numberCell(change.after, digits), signed(change.change)],
+      ...[numberCell(change.before, digits), numberCell(change.after, digits), formatSignedPercent(change.change)],
       ...[change.band === null ? '' : `± ${numberCell(change.band * PERCENT, 1)} %`, change.verdict],
     ]
   })
-  const band = `Noise: the mean of both runs' ranges from the least to the most round, at least ${BAND_MIN * PERCENT} %.`
-  return `${renderTable({ title, head, rows })}\n${band} It takes ${ROUNDS_MIN} rounds on both sides.`
+  const noiseNote = `Noise: the mean of both runs' ranges from the least to the most round, at least ${BAND_MIN * PERCENT} %.`
+  return `${renderTable({ title, head, rows })}\n${noiseNote} It takes ${ROUNDS_MIN} rounds on both sides.`
 }
 
-function signed(change: number): string {
+function formatSignedPercent(change: number): string {
   return `${change < 0 ? '-' : '+'}${numberCell(Math.abs(change) * PERCENT, 1)} %`
 }

@@ -28,16 +28,16 @@ export interface Change extends SampleKey {
 }
 
 /**
- * @param beside a baseline contender. The figures of all others are divided by its figures, round by round, which
- * cancels out drift in the machine's speed.
+ * @param baseline the name of a contender. The figures of all other contenders are divided by its figures, round by
+ * round, which cancels out drift in the machine's speed.
  */
-export function compareSamples(before: readonly Sample[], after: readonly Sample[], beside?: string): Change[] {
+export function compareSamples(before: readonly Sample[], after: readonly Sample[], baseline?: string): Change[] {
   const valuesIn = (samples: readonly Sample[], key: SampleKey, figure: FigureName): number[] =>
-    beside === undefined
+    baseline === undefined
       ? valuesOf(samples, key, figure)
-      : ratiosOf(samples, figure, { of: key, over: { ...key, contender: beside } })
+      : ratiosOf(samples, figure, { of: key, over: { ...key, contender: baseline } })
   return keysOf(before)
-    .filter(({ contender }) => contender !== beside)
+    .filter(({ contender }) => contender !== baseline)
     .flatMap((key) =>
       (Object.keys(FIGURES) as FigureName[]).flatMap((figure) => {
         const values = [valuesIn(before, key, figure), valuesIn(after, key, figure)] as const

@@ -7,7 +7,10 @@ import { existsSync } from 'node:fs'
  */
 const SETPRIV = '/usr/bin/setpriv'
 
-/** Arguments for `spawn`. Unchanged where there is no `setpriv`, such as on macOS. */
+/**
+ * Returns the `spawn` arguments for a command that is killed when this process exits. Without `setpriv`, such as on
+ * macOS, the command is returned unchanged.
+ */
 export function killedWithParent(command: string, args: readonly string[]): readonly [string, readonly string[]] {
   return existsSync(SETPRIV) ? [SETPRIV, ['--pdeathsig', 'KILL', command, ...args]] : [command, args]
 }

@@ -20,13 +20,13 @@ export interface RunningCompetitor {
   readonly settings: RunningSystem['settings']
   readonly createTopic: (topic: SystemTopic) => Promise<void>
   /**
-   * Name of the server that leads partition 0 of the topic. Only for systems whose clients survive the loss of a
-   * server.
+   * Returns the name of the server that leads partition 0 of the topic. Defined only for systems whose clients survive
+   * the loss of a server.
    */
   readonly leaderOf?: (topic: string) => Promise<string>
-  /** See `CrashableSystem`. */
+  /** Waits until the topic's replicas have caught up; see `CrashableSystem`. */
   readonly untilReplicated?: (topic: string) => Promise<void>
-  /** See `CrashableSystem`. */
+  /** Lists partition leaders and deletes topics; see `CrashableSystem`. */
   readonly partitions?: PartitionAdmin
   /** Runs a load for a system that was started with a null `client`. */
   readonly load?: RunningSystem['load']
@@ -46,14 +46,14 @@ export async function startCompetitor(
 ): Promise<RunningSystem> {
   await using stack = new AsyncDisposableStack()
   const servers = stack.use(new ServerGroup())
-  const { address, settings, createTopic, leaderOf, untilReplicated, partitions, ...peer } = await start(
+  const { address, settings, createTopic, leaderOf, untilReplicated, partitions, ...competitor } = await start(
     servers,
     options,
   )
   stack.move()
   const load = async (load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> =>
     client === null
-      ? (peer.load?.(load, signal) ?? null)
+      ? (competitor.load?.(load, signal) ?? null)
       : runLoad({ ...load, client, address, serverPids: servers.pids() }, options.nodeFlags, signal)
   const system: RunningSystem = {
     settings,
@@ -63,14 +63,14 @@ export async function startCompetitor(
     [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
   }
   if (leaderOf === undefined) return system
-  const crashes = {
+  const crashOperations = {
     leaderOf,
     kill: (name: string) => servers.kill(name),
     restart: async (name: string) => servers.restart(name),
   }
   return {
     ...system,
-    ...crashes,
+    ...crashOperations,
     ...(untilReplicated && { untilReplicated }),
     ...(partitions && { partitions }),
   } satisfies CrashableSystem

@@ -1,5 +1,5 @@
 /**
- * The peers directory, in which competing systems are installed. It is outside the repository:
+ * The directory in which competing systems are installed. It is outside the repository:
  * `~/.cache/stratalog-peers`, or the directory in STRATALOG_PEERS. The project does not depend on these systems, so
  * their npm client libraries are imported from that directory too.
  */
@@ -22,7 +22,7 @@ export function installedPackageVersion(name: string): string | null {
   }
 }
 
-/** `Module` is the part of the package's types that the caller relies on. */
+/** Imports a package from the install directory. `Module` describes the part of its API that the caller uses. */
 export async function importCompetitorPackage<Module>(name: string): Promise<Module> {
   const path = createRequire(join(COMPETITORS_DIRECTORY, 'package.json')).resolve(name)
   return (await import(pathToFileURL(path).href)) as Module

@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { COMPETITORS_DIRECTORY } from './install-directory.ts'
 
 export interface Recipe {
-  /** Files that the commands need, by path in the peers directory. */
+  /** Contents of the files that the commands need, by path relative to the install directory. */
   readonly files?: Readonly<Record<string, string>>
-  /** Run by a shell in the peers directory, one after another. */
+  /** Shell commands, which run one after another in the install directory. */
   readonly commands: readonly string[]
 }
 

@@ -8,25 +8,25 @@ export type NpmPackages = Readonly<Record<string, string>>
 
 /** Returns the recipe command that installs the packages without running their install scripts. */
 export function npmInstallCommand(packages: NpmPackages): string {
-  const wanted = Object.entries(packages).map(([name, version]) => `${name}@${version}`)
-  return `npm install --prefix . --ignore-scripts --no-audit --no-fund --loglevel=error ${wanted.join(' ')}`
+  const specifiers = Object.entries(packages).map(([name, version]) => `${name}@${version}`)
+  return `npm install --prefix . --ignore-scripts --no-audit --no-fund --loglevel=error ${specifiers.join(' ')}`
 }
 
 /**
- * Whether a competing system's server and client packages are installed, in any version.
+ * Checks whether a competing system's server and client packages are installed, in any version.
  *
- * @param peer name of the competing system
- * @param serverVersion rejects, or resolves with null, when there is no server
+ * @param systemName name of the competing system
+ * @param serverVersion returns the server's version. It rejects or returns null if the server is not installed.
  */
 export async function findInstallation(
-  peer: string,
+  systemName: string,
   packages: NpmPackages,
   serverVersion: () => Promise<string | null>,
 ): Promise<Installation> {
   const hasPackages = Object.keys(packages).every((name) => installedPackageVersion(name) !== null)
   const version = hasPackages ? await serverVersion().catch(() => null) : null
   if (version !== null) return { kind: 'installed', version }
-  return { kind: 'missing', installWith: `npm run bench -- peers install ${peer}` }
+  return { kind: 'missing', installWith: `npm run bench -- peers install ${systemName}` }
 }
 
 /**
@@ -34,7 +34,7 @@ export async function findInstallation(
  *
  * @param pattern a pattern whose first group matches the version in the output
  */
-export async function printedVersion(command: string, flag: string, pattern: RegExp): Promise<string> {
+export async function readServerVersion(command: string, flag: string, pattern: RegExp): Promise<string> {
   const { stdout } = await promisify(execFile)(command, [flag])
   return pattern.exec(stdout)?.[1] ?? stdout.trim()
 }

@@ -1,4 +1,4 @@
-/** `npm run bench -- peers`: which other systems are installed, and how to install the rest. */
+/** `npm run bench -- peers`: lists and installs the competing systems, which the CLI calls peers. */
 import Table from 'cli-table3'
 import { Command } from 'commander'
 import { KNOWN_SYSTEMS } from '../systems/known-systems.ts'

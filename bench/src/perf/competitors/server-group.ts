@@ -1,7 +1,7 @@
 /**
  * The server processes of one system on this machine, by name. They are killed together, at the latest when this
- * process exits. A graceful shutdown is not needed because their data is discarded, and it would first move each
- * server's leaderships.
+ * process exits. A graceful shutdown is not needed because their data is discarded, and it would spend time
+ * transferring leadership.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -23,10 +23,10 @@ export interface ServerOptions {
 
 interface Server {
   readonly child: ChildProcess
-  readonly gone: Promise<unknown>
+  readonly exited: Promise<unknown>
 }
 
-/** On an idle machine ten seconds are enough. */
+/** This allows for a busy machine. On an idle one, servers start within ten seconds. */
 const START_TIMEOUT_MS = 180_000
 const RETRY_MS = 50
 
@@ -52,7 +52,7 @@ export class ServerGroup implements AsyncDisposable {
       this.restart(name)
       await waitUntilReachable(this.#running.get(name)!, options)
     })
-    // Waits for all, so that none still starts when the group is disposed.
+    // Wait for all servers even if one fails, so that none is still starting when the group is disposed.
     const failed = (await Promise.allSettled(starting)).find((each) => each.status === 'rejected')
     if (failed !== undefined) throw failed.reason
   }
@@ -62,7 +62,7 @@ export class ServerGroup implements AsyncDisposable {
     if (server === undefined) throw new Error(`${name} does not run`)
     this.#running.delete(name)
     server.child.kill('SIGKILL')
-    await server.gone
+    await server.exited
   }
 
   /** Starts a killed server with the same options, and does not wait for it. */
@@ -76,7 +76,7 @@ export class ServerGroup implements AsyncDisposable {
       stdio: ['ignore', log, log],
     })
     closeSync(log)
-    this.#running.set(name, { child, gone: once(child, 'exit').catch(() => {}) })
+    this.#running.set(name, { child, exited: once(child, 'exit').catch(() => {}) })
   }
 
   pids(): Record<string, number> {

@@ -1,4 +1,4 @@
-/** Groups that each commit their next offset as soon as the last one is acknowledged. */
+/** An offset commit load, in which each group commits its next offset as soon as the previous one is acknowledged. */
 import { type Client, createClient } from '@stratalog/client'
 import { runClosedLoop } from '../load/closed-loop.ts'
 import type { LoadJob, LoadResult } from '../load/job.ts'
@@ -9,7 +9,7 @@ const PARTITION = 0
 interface CommittingGroup {
   readonly groupId: string
   readonly client: Client
-  acknowledged: number
+  acknowledgedOffset: number
 }
 
 /** Runs for `secondsMax` after the warm-up. Throws if a group's stored offset differs from the acknowledged one. */
@@ -19,13 +19,13 @@ export async function commitLoad(job: LoadJob, meter: Meter): Promise<Partial<Lo
   const { groupCount, clientCount, warmUpSeconds } = commits
   const clients = Array.from({ length: clientCount }, () => createClient({ bootstrap: address }))
   const groups = Array.from({ length: groupCount }, (_, index): CommittingGroup => {
-    return { groupId: `${topic}-${index}`, client: clients[index % clientCount]!, acknowledged: 0 }
+    return { groupId: `${topic}-${index}`, client: clients[index % clientCount]!, acknowledgedOffset: 0 }
   })
   const commitNext = async (group: CommittingGroup): Promise<void> => {
-    const offset = group.acknowledged + 1
+    const offset = group.acknowledgedOffset + 1
     const [response] = await group.client.admin.commitOffsets(group.groupId, [{ topic, partition: PARTITION, offset }])
     if (response?.error !== null) throw response?.error ?? new Error(`${group.groupId} got no answer`)
-    group.acknowledged = offset
+    group.acknowledgedOffset = offset
   }
   // The first commits find the coordinators.
   for (const group of groups) await commitNext(group)
@@ -36,8 +36,8 @@ export async function commitLoad(job: LoadJob, meter: Meter): Promise<Partial<Lo
   return { ...measured, records: summary.count, valueBytes: 0, latencies: { commit: summary } }
 }
 
-async function checkCommitted({ client, groupId, acknowledged }: CommittingGroup, topic: string): Promise<void> {
+async function checkCommitted({ client, groupId, acknowledgedOffset }: CommittingGroup, topic: string): Promise<void> {
   const [found] = await client.admin.fetchOffsets(groupId, [{ topic, partitions: [PARTITION] }])
-  if (found?.offset === acknowledged) return
-  throw new Error(`${groupId} has committed ${acknowledged}, and has ${found?.offset}`)
+  if (found?.offset === acknowledgedOffset) return
+  throw new Error(`${groupId} has committed ${acknowledgedOffset}, and has ${found?.offset}`)
 }

@@ -14,10 +14,10 @@ type Assignment = stratalog.v1.GroupAssignment.$Properties
 export class GroupMember {
   readonly groupId: string
   /** Offsets whose commit was acknowledged, by partition. */
-  readonly acknowledged = new Map<number, number>()
+  readonly acknowledgedOffsets = new Map<number, number>()
   readonly #options: GroupMemberOptions
   #epoch = 0
-  #owned: Assignment = { partitions: [] }
+  #assignment: Assignment = { partitions: [] }
   #offset = 0
   #timer: NodeJS.Timeout | null = null
   #stopped = false
@@ -33,7 +33,7 @@ export class GroupMember {
     await this.#sendHeartbeat()
   }
 
-  isSettled(partitionCount: number): boolean {
+  hasPartitionCount(partitionCount: number): boolean {
     return this.#partitions().length === partitionCount
   }
 
@@ -50,7 +50,7 @@ export class GroupMember {
     })
     for (const { partition, error } of response.offsets) {
       if (error) throw new Error(`${groupId}: ${error.message}`)
-      this.acknowledged.set(partition!, offset)
+      this.acknowledgedOffsets.set(partition!, offset)
     }
     return partitions.length
   }
@@ -66,13 +66,13 @@ export class GroupMember {
       groupId,
       memberId,
       memberEpoch: this.#epoch,
-      owned: this.#owned,
+      owned: this.#assignment,
       ...(this.#epoch === 0 ? { subscription: { topics: [topic] } } : {}),
     })
     this.heartbeatCount++
     this.#epoch = response.memberEpoch
     const isChanged = response.assignment !== null && response.assignment !== undefined
-    if (isChanged) this.#owned = response.assignment!
+    if (isChanged) this.#assignment = response.assignment!
     // Acknowledge a new assignment immediately, as an idle client would.
     this.#scheduleHeartbeat(isChanged ? 0 : response.heartbeatIntervalMs)
   }
@@ -89,6 +89,6 @@ export class GroupMember {
   }
 
   #partitions(): readonly number[] {
-    return this.#owned.partitions?.flatMap(({ partitions }) => partitions ?? []) ?? []
+    return this.#assignment.partitions?.flatMap(({ partitions }) => partitions ?? []) ?? []
   }
 }

@@ -1,7 +1,7 @@
 /** CPU time, memory and state of a process, from /proc (Linux only). */
 import { readFileSync } from 'node:fs'
 
-/** NaN where /proc does not exist or the process has ended. */
+/** All fields are NaN if /proc does not exist or the process has exited. */
 export interface ProcessStats {
   /** User and system time since the process began. */
   readonly cpuSeconds: number
@@ -22,7 +22,7 @@ export function readProcessStats(pid: number): ProcessStats {
   }
 }
 
-/** Whether a signal has stopped it. Null where /proc does not exist or the process has ended. */
+/** Returns whether a signal has stopped the process, or null if /proc does not exist or the process has exited. */
 export function isProcessStopped(pid: number): boolean | null {
   try {
     return fieldsOf(readFileSync(`/proc/${pid}/stat`, 'utf8'))[STATE_FIELD] === 'T'

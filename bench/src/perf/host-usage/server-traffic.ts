@@ -2,7 +2,7 @@
  * Counts the TCP segments that processes have sent, from the kernel's counters (`ss` of iproute2). When no clients are
  * connected, this is the traffic between the servers.
  *
- * An idle connection carries one frame in one segment; under load a segment holds many.
+ * On an idle connection each segment holds one protocol frame. Under load, a segment holds many frames.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'

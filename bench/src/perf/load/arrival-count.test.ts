@@ -4,7 +4,7 @@ import { ArrivalCount } from './arrival-count.ts'
 
 test('tells lost records from repeated ones', () => {
   const arrivals = new ArrivalCount(5)
-  for (const sequence of [0, 1, 1, 1, 4, 3, 3]) arrivals.take(sequence)
+  for (const sequence of [0, 1, 1, 1, 4, 3, 3]) arrivals.recordArrival(sequence)
   deepEqual(arrivals.audit(), { lostCount: 1, repeatedCount: 2 })
-  throws(() => arrivals.take(5), /never written/)
+  throws(() => arrivals.recordArrival(5), /never written/)
 })

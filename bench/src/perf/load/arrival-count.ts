@@ -1,4 +1,4 @@
-/** How often each numbered record arrived: which are lost, and which arrived more than once. */
+/** Counts how often each numbered record arrived, to detect lost and duplicated records. */
 
 export interface Audit {
   readonly lostCount: number
@@ -14,7 +14,7 @@ export class ArrivalCount {
     this.#seen = new Uint8Array(recordCount)
   }
 
-  take(sequence: number): void {
+  recordArrival(sequence: number): void {
     if (sequence >= this.#seen.length) throw new Error(`record ${sequence} was never written`)
     this.count++
     if (this.#seen[sequence]! < 2) this.#seen[sequence]!++
@@ -22,9 +22,9 @@ export class ArrivalCount {
 
   audit(): Audit {
     let [lostCount, repeatedCount] = [0, 0]
-    for (const times of this.#seen) {
-      if (times === 0) lostCount++
-      if (times > 1) repeatedCount++
+    for (const arrivalCount of this.#seen) {
+      if (arrivalCount === 0) lostCount++
+      if (arrivalCount > 1) repeatedCount++
     }
     return { lostCount, repeatedCount }
   }

@@ -1,8 +1,8 @@
 /**
  * Writes a load's bytes to plain files, as the baseline for other figures.
  *
- * Groups of at most GROUP_BYTES are written with one `writev` and one `fdatasync`, one after another. No network, no
- * checks, no index.
+ * Groups of at most GROUP_BYTES are written with one `writev` and one `fdatasync`, one after another. There is no
+ * network transfer, validation or indexing.
  *
  * Each replica is a file with its own write-and-sync loop. The loops run concurrently and independently, which gives
  * the highest rate that one machine's disk can sustain for that many replicas.
@@ -28,10 +28,10 @@ export async function bareWriteLoad(job: LoadJob): Promise<void> {
   const totalBytes = job.recordCount * job.valueBytes
   const replicaPaths = Array.from({ length: job.copyCount ?? 1 }, (_, copy) => join(job.directory, `bare-${copy}.log`))
   const isSynced = job.isSynced ?? true
-  await Promise.all(replicaPaths.map((path) => writeCopy(path, batches, totalBytes, isSynced)))
+  await Promise.all(replicaPaths.map((path) => writeReplica(path, batches, totalBytes, isSynced)))
 }
 
-async function writeCopy(
+async function writeReplica(
   path: string,
   batches: readonly Buffer[],
   totalBytes: number,
@@ -48,11 +48,11 @@ async function writeCopy(
 
 function takeGroup(batches: readonly Buffer[], limitBytes: number): Buffer[] {
   const group: Buffer[] = []
-  let left = limitBytes
+  let remainingBytes = limitBytes
   for (const batch of batches) {
-    if (left === 0) break
-    group.push(batch.subarray(0, left))
-    left -= Math.min(left, batch.length)
+    if (remainingBytes === 0) break
+    group.push(batch.subarray(0, remainingBytes))
+    remainingBytes -= Math.min(remainingBytes, batch.length)
   }
   return group
 }

@@ -1,32 +1,35 @@
 /** Loads that read a topic from its beginning: to measure throughput or latency, or to audit it after crashes. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Client, ClientTarget, Reader, TakeValue } from '../clients/client.ts'
+import type { Client, ClientTarget, Reader, ValueHandler } from '../clients/client.ts'
 import { ArrivalCount, type Audit } from './arrival-count.ts'
 import type { LoadJob } from './job.ts'
 import { LatencyHistogram, type LatencySummary } from './latency-histogram.ts'
 import type { Meter } from './meter.ts'
 import { nowNs } from './pacer.ts'
-import { dueOf, sequenceOf } from './payload.ts'
+import { dueTimeOf, sequenceOf } from './payload.ts'
 import { SequenceCheck } from './sequence-check.ts'
 
 /** If records are missing and none arrives for this long, they count as lost. */
 const STALL_MS = 60_000
 
-/** Throws when a record is missing, repeated, out of order or of another size. */
+/**
+ * Reads the whole topic, after any warm-up passes. Throws if a record is missing, repeated, out of order or has the
+ * wrong size.
+ */
 export async function consumeLoad(job: LoadJob, client: Client, target: ClientTarget, meter: Meter): Promise<void> {
-  for (let left = job.uncountedReadings ?? 0; left >= 0; left--) {
+  for (let remainingWarmUps = job.uncountedReadings ?? 0; remainingWarmUps >= 0; remainingWarmUps--) {
     const check = new SequenceCheck(job)
     await using reader = await client.openReader(target)
     meter.start()
     await read(reader, check, (partition, value) => {
-      check.take(partition, value)
+      check.checkRecord(partition, value)
       return !check.isComplete
     })
     check.assertComplete()
   }
 }
 
-/** Like {@link consumeLoad}, and measures the latency of each record from its due time, which its value contains. */
+/** Like {@link consumeLoad}, but measures each record's latency from the scheduled send time stored in its value. */
 export async function timedConsumeLoad(
   job: LoadJob,
   client: Client,
@@ -38,8 +41,8 @@ export async function timedConsumeLoad(
   let isMeasuring = false
   await using reader = await client.openReader(target)
   await read(reader, check, (partition, value) => {
-    if (check.take(partition, value) >= (job.warmUpCount ?? 0)) {
-      endToEnd.record(nowNs() - dueOf(value))
+    if (check.checkRecord(partition, value) >= (job.warmUpCount ?? 0)) {
+      endToEnd.record(nowNs() - dueTimeOf(value))
       if (!isMeasuring) meter.start()
       isMeasuring = true
     }
@@ -56,29 +59,29 @@ export async function timedConsumeLoad(
 export async function auditLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<Audit> {
   const arrivals = new ArrivalCount(job.recordCount)
   const firstEndMarker = job.recordCount - job.partitionCount
-  const ended = new Set<number>()
+  const completePartitions = new Set<number>()
   await using reader = await client.openReader(target)
   await read(reader, arrivals, (partition, value) => {
     const sequence = sequenceOf(value)
-    arrivals.take(sequence)
-    if (sequence >= firstEndMarker) ended.add(partition)
-    return ended.size < job.partitionCount
+    arrivals.recordArrival(sequence)
+    if (sequence >= firstEndMarker) completePartitions.add(partition)
+    return completePartitions.size < job.partitionCount
   })
   return arrivals.audit()
 }
 
-/** Returns when `take` has returned false, or when `taken.count` has not grown for a minute. */
-async function read(reader: Reader, taken: { readonly count: number }, take: TakeValue): Promise<void> {
-  const over = new AbortController()
-  const stalled = async (): Promise<void> => {
-    for (let count = -1; count !== taken.count && !over.signal.aborted; ) {
-      count = taken.count
-      await sleep(STALL_MS, undefined, { signal: over.signal }).catch(() => {})
+/** Reads until `take` returns false, or until `progress.count` has not grown for a minute. */
+async function read(reader: Reader, progress: { readonly count: number }, take: ValueHandler): Promise<void> {
+  const readFinished = new AbortController()
+  const waitForStall = async (): Promise<void> => {
+    for (let count = -1; count !== progress.count && !readFinished.signal.aborted; ) {
+      count = progress.count
+      await sleep(STALL_MS, undefined, { signal: readFinished.signal }).catch(() => {})
     }
   }
   try {
-    await Promise.race([reader.read(take), stalled()])
+    await Promise.race([reader.read(take), waitForStall()])
   } finally {
-    over.abort()
+    readFinished.abort()
   }
 }

@@ -45,13 +45,13 @@ export async function floorLoad(job: LoadJob, meter: Meter): Promise<Record<stri
 function roundTrip(socket: Socket, value: Buffer): Promise<void> {
   socket.write(value)
   return new Promise((resolve) => {
-    let left = value.length
-    const take = (chunk: Buffer): void => {
-      left -= chunk.length
-      if (left > 0) return
-      socket.off('data', take)
+    let remainingBytes = value.length
+    const onData = (chunk: Buffer): void => {
+      remainingBytes -= chunk.length
+      if (remainingBytes > 0) return
+      socket.off('data', onData)
       resolve()
     }
-    socket.on('data', take)
+    socket.on('data', onData)
   })
 }

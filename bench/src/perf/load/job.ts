@@ -1,4 +1,8 @@
-/** Jobs of load processes and their results: plain data over the IPC channel. */
+/**
+ * The job that a load process (a child process that generates benchmark traffic) receives, and the result that it
+ * returns. Both are plain data, because they are sent over the IPC channel. A field comment that begins with load
+ * kinds, such as "Produce:", applies only to those kinds.
+ */
 import type { Batching } from '../clients/client.ts'
 import type { ClientName } from '../clients/load-client.ts'
 import type { QueueName } from '../work-queues/known-queues.ts'
@@ -24,7 +28,7 @@ export interface LoadJob {
     | 'queue-work'
     | 'commit-offsets'
     | 'transactions'
-  /** Default: Stratalog's own. */
+  /** The client library. Default: Stratalog's own. */
   readonly client?: ClientName
   /** The address that the client connects to; unused by bare-write and floor. */
   readonly address: string
@@ -48,7 +52,7 @@ export interface LoadJob {
    * clients that wrote the topic. Default 1.
    */
   readonly writerCount?: number
-  /** Consume: readings of the whole topic before the one that is measured, while servers warm up; default 0. */
+  /** Consume: number of warm-up passes over the whole topic before the measured pass; default 0. */
   readonly uncountedReadings?: number
   /** Number of keys, which decide the partition; default 0: no keys. */
   readonly keyCount?: number
@@ -88,6 +92,7 @@ export interface LoadJob {
   readonly transactions?: {
     /** Number of producers, each with its own client. */
     readonly producerCount: number
+    /** Number of records per transaction. */
     readonly recordsEach: number
     readonly warmUpSeconds: number
   }
@@ -116,18 +121,19 @@ export interface LoadResult {
   readonly serverCpuSeconds: Readonly<Record<string, number>>
   /** The latencies that this kind of load measures, by name. */
   readonly latencies: Readonly<Record<string, LatencySummary>>
-  /** Produce, and loads of a work queue: all records, including the warm-up. */
+  /** Produce and work queue loads: total number of records, including the warm-up. */
   readonly writtenCount?: number
   readonly outage?: Outage
   readonly audit?: Audit
   readonly sweep?: SweepTimes
 }
 
-/** Times are nanoseconds of the machine's monotonic clock. */
+/** Timings of a sweep, which writes one record to every partition, twice. `...AtNs` fields use the monotonic clock. */
 export interface SweepTimes {
   /** Time until every partition had acknowledged its first record. */
   readonly firstPassSeconds: number
-  /** When the partitions listed in the order file had their second record. */
+  /** When the partitions listed in the `orderPath` file had acknowledged their second record. */
   readonly namedAtNs: number
+  /** When all partitions had acknowledged their second record. */
   readonly allAtNs: number
 }

@@ -7,7 +7,7 @@ import type { LoadJob, LoadResult } from './job.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
 
-/** A load that exceeds its time limits by this much is killed, as it is waiting for a response that will not arrive. */
+/** A load that exceeds its time limits by this much is assumed to hang, and is killed. */
 const OVERTIME_SECONDS = 120
 
 /**
@@ -26,19 +26,19 @@ export async function runLoad(
     execArgv: [...process.execArgv, ...withProfileSubdirectory(nodeFlags, `client ${job.kind}`)],
     env: { ...process.env, UV_THREADPOOL_SIZE: '16' },
   })
-  const end = (): void => void child.kill('SIGKILL')
-  signal?.addEventListener('abort', end)
+  const killChild = (): void => void child.kill('SIGKILL')
+  signal?.addEventListener('abort', killChild)
   // The time limit applies to the warm-up and to the measurement separately.
   const secondsMax = 2 * (job.secondsMax ?? Number.POSITIVE_INFINITY) + OVERTIME_SECONDS
-  const overtime = Number.isFinite(secondsMax) ? setTimeout(end, secondsMax * 1000) : undefined
+  const killTimer = Number.isFinite(secondsMax) ? setTimeout(killChild, secondsMax * 1000) : undefined
   let result: LoadResult | null = null
   child.once('message', (message: LoadResult) => {
     result = message
   })
   child.send(job)
   const [status, killedBy] = await once(child, 'exit')
-  signal?.removeEventListener('abort', end)
-  clearTimeout(overtime)
+  signal?.removeEventListener('abort', killChild)
+  clearTimeout(killTimer)
   if (result === null) throw new Error(`${job.kind} failed (${killedBy ?? `exit status ${status}`})`)
   return result
 }

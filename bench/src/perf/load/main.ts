@@ -32,7 +32,7 @@ process.once('message', (job: LoadJob) => {
 
 async function run(job: LoadJob): Promise<LoadResult> {
   const meter = new Meter(job.serverPids)
-  const found = await loadOf(job, meter)
+  const findings = await runLoadOfKind(job, meter)
   const records = job.recordCount - (job.kind === 'consume' ? 0 : (job.warmUpCount ?? 0))
   return {
     ...meter.read(),
@@ -40,14 +40,14 @@ async function run(job: LoadJob): Promise<LoadResult> {
     valueBytes: records * job.valueBytes,
     peakRssBytes: process.resourceUsage().maxRSS * 1024,
     latencies: {},
-    ...found,
+    ...findings,
   }
 }
 
 /** The results of this kind of load in addition to time and CPU time. */
 type Findings = Partial<LoadResult>
 
-async function loadOf(job: LoadJob, meter: Meter): Promise<Findings> {
+async function runLoadOfKind(job: LoadJob, meter: Meter): Promise<Findings> {
   const { address, topic, partitionCount, batching = DEFAULT_BATCHING } = job
   const target = { address, topic, partitionCount, batching }
   const client = () => loadClient(job.client ?? 'stratalog')

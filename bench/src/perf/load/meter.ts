@@ -1,4 +1,4 @@
-/** Time and CPU time of a load, from the last call of `start`, so that connecting and warming up do not count. */
+/** Measures elapsed and CPU time since the last call of `start`, so that connecting and warming up do not count. */
 import { readProcessStats } from '../host-usage/process-stats.ts'
 
 export interface Measured {
@@ -8,13 +8,13 @@ export interface Measured {
   readonly serverCpuSeconds: Readonly<Record<string, number>>
 }
 
-const MICROSECONDS = 1e6
+const MICROSECONDS_PER_SECOND = 1e6
 
 export class Meter {
   readonly #serverPids: Readonly<Record<string, number>>
   #startedAtMs = 0
   #cpuAtStart = process.cpuUsage()
-  #serversAtStart: Readonly<Record<string, number>> = {}
+  #serverCpuAtStart: Readonly<Record<string, number>> = {}
 
   /** @param serverPids other processes whose CPU time is measured too, by name */
   constructor(serverPids: Readonly<Record<string, number>> = {}) {
@@ -25,21 +25,24 @@ export class Meter {
   start(): void {
     this.#startedAtMs = performance.now()
     this.#cpuAtStart = process.cpuUsage()
-    this.#serversAtStart = this.#readServers()
+    this.#serverCpuAtStart = this.#readServerCpuSeconds()
   }
 
   read(): Measured {
     const { user, system } = process.cpuUsage(this.#cpuAtStart)
-    const now = this.#readServers()
-    const sinceStart = Object.entries(now).map(([name, seconds]) => [name, seconds - this.#serversAtStart[name]!])
+    const serverCpuNow = this.#readServerCpuSeconds()
+    const sinceStart = Object.entries(serverCpuNow).map(([name, seconds]) => [
+      name,
+      seconds - this.#serverCpuAtStart[name]!,
+    ])
     return {
       seconds: (performance.now() - this.#startedAtMs) / 1000,
-      cpuSeconds: (user + system) / MICROSECONDS,
+      cpuSeconds: (user + system) / MICROSECONDS_PER_SECOND,
       serverCpuSeconds: Object.fromEntries(sinceStart),
     }
   }
 
-  #readServers(): Record<string, number> {
+  #readServerCpuSeconds(): Record<string, number> {
     const read = ([name, pid]: [string, number]) => [name, readProcessStats(pid).cpuSeconds]
     return Object.fromEntries(Object.entries(this.#serverPids).map(read))
   }

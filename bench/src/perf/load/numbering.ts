@@ -27,7 +27,7 @@ export function writerOf(sequence: number, { partitionCount, writerCount = 1 }: 
   return Math.floor(sequence / partitionCount) % writerCount
 }
 
-/** Null when the client chooses. */
+/** Returns the record's partition, or null if the client chooses it. */
 export function partitionOf(sequence: number, { partitionCount, keyCount = 0, placement }: Numbering): number | null {
   if (keyCount > 0) return null
   return placement !== 'by-client' || sequence < partitionCount ? sequence % partitionCount : null

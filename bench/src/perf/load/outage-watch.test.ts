@@ -13,7 +13,7 @@ test('an outage is as long as the worst partition, and over with the last one', 
     [0, 910],
     [1, 960],
   ] as const) {
-    watch.acknowledged(partition, atNs)
+    watch.recordAck(partition, atNs)
   }
   deepEqual(watch.outage(), { longestNs: 840, endedAtNs: 950 })
 })

@@ -8,20 +8,20 @@ export interface Outage {
 }
 
 export class OutageWatch {
-  readonly #lastNs: Float64Array
+  readonly #lastAckNs: Float64Array
   readonly #longestNs: Float64Array
   readonly #endedAtNs: Float64Array
 
   constructor(partitionCount: number) {
-    this.#lastNs = new Float64Array(partitionCount)
+    this.#lastAckNs = new Float64Array(partitionCount)
     this.#longestNs = new Float64Array(partitionCount)
     this.#endedAtNs = new Float64Array(partitionCount)
   }
 
-  /** To be called in order of time. */
-  acknowledged(partition: number, atNs: number): void {
-    const gapNs = atNs - (this.#lastNs[partition] || atNs)
-    this.#lastNs[partition] = atNs
+  /** Records an acknowledgement. Calls must be made in chronological order. */
+  recordAck(partition: number, atNs: number): void {
+    const gapNs = atNs - (this.#lastAckNs[partition] || atNs)
+    this.#lastAckNs[partition] = atNs
     if (gapNs <= this.#longestNs[partition]!) return
     this.#longestNs[partition] = gapNs
     this.#endedAtNs[partition] = atNs

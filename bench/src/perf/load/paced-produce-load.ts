@@ -8,11 +8,11 @@ import { LatencyHistogram, type LatencySummary } from './latency-histogram.ts'
 import type { Meter } from './meter.ts'
 import { keyOf, keysOf, partitionOf } from './numbering.ts'
 import { nowNs, pace } from './pacer.ts'
-import { makePayloadPool, type PayloadPool, stampDue } from './payload.ts'
+import { makePayloadPool, type PayloadPool, stampDueTime } from './payload.ts'
 import { Schedule } from './schedule.ts'
 
 /** Time between the connection and the beginning of the schedule. */
-const LEAD_NS = 200e6
+const START_DELAY_NS = 200e6
 /**
  * Limit on unacknowledged records, which bounds the memory of the process. At the limit, further records are sent late.
  * Their latency is still measured from their due time.
@@ -29,7 +29,10 @@ export async function pacedProduceLoad(
   return await new PacedSender(job, writer, await makePayloadPool(job.valueBytes, job.valueKind), meter).run()
 }
 
-/** Keeps no state for acknowledged records. With millions of them, garbage collection would distort the latencies. */
+/**
+ * Sends records on schedule. It keeps no state for acknowledged records, because with millions of them garbage
+ * collection would distort the latencies.
+ */
 class PacedSender {
   readonly #job: LoadJob
   readonly #writer: Writer
@@ -37,11 +40,11 @@ class PacedSender {
   readonly #schedule: Schedule
   readonly #pool: PayloadPool
   readonly #keys: readonly Buffer[]
-  readonly #produce = new LatencyHistogram()
+  readonly #produceLatency = new LatencyHistogram()
   readonly #sendDelay = new LatencyHistogram()
-  #onIdle = (): void => {}
-  readonly #idle = new Promise<void>((resolve) => {
-    this.#onIdle = resolve
+  #resolveFinished = (): void => {}
+  readonly #finished = new Promise<void>((resolve) => {
+    this.#resolveFinished = resolve
   })
   /** Number of the next record, counted from the job's first. */
   #next = 0
@@ -60,16 +63,16 @@ class PacedSender {
 
   async run(): Promise<Record<string, LatencySummary>> {
     const { recordCount } = this.#job
-    const startNs = nowNs() + LEAD_NS
+    const startNs = nowNs() + START_DELAY_NS
     this.#startNs = startNs
-    const turnCount = Math.ceil(this.#schedule.dueNs(recordCount - 1) / this.#schedule.groupNs) + 1
-    await pace({ startNs, intervalNs: this.#schedule.groupNs, count: turnCount }, () => {
+    const turnCount = Math.ceil(this.#schedule.dueNs(recordCount - 1) / this.#schedule.groupIntervalNs) + 1
+    await pace({ startNs, intervalNs: this.#schedule.groupIntervalNs, count: turnCount }, () => {
       if (this.#failure !== null) throw this.#failure
       this.#sendDue()
     })
-    await this.#idle
+    await this.#finished
     if (this.#failure !== null) throw this.#failure
-    return { produce: this.#produce.summary(), sendDelay: this.#sendDelay.summary() }
+    return { produce: this.#produceLatency.summary(), sendDelay: this.#sendDelay.summary() }
   }
 
   #sendDue(): void {
@@ -91,26 +94,26 @@ class PacedSender {
     const isMeasured = index >= warmUpCount
     const dueNs = this.#startNs + this.#schedule.dueNs(index)
     const value = Buffer.from(this.#pool.value(sequence))
-    stampDue(value, dueNs)
+    stampDueTime(value, dueNs)
     this.#outstandingCount++
     if (isMeasured) this.#sendDelay.record(nowNs() - dueNs)
     const record = { partition: partitionOf(sequence, this.#job), key: keyOf(sequence, this.#keys), value }
     this.#writer.send(record).then(
       () => {
-        if (isMeasured) this.#produce.record(nowNs() - dueNs)
-        this.#onEnded()
+        if (isMeasured) this.#produceLatency.record(nowNs() - dueNs)
+        this.#onSendFinished()
       },
       (error: Error) => {
         this.#failure ??= error
-        this.#onEnded()
+        this.#onSendFinished()
       },
     )
   }
 
-  #onEnded(): void {
+  #onSendFinished(): void {
     const wasFull = this.#outstandingCount-- === OUTSTANDING_MAX
     if (wasFull && this.#failure === null) this.#sendDue()
-    const isOver = this.#next === this.#job.recordCount || this.#failure !== null
-    if (this.#outstandingCount === 0 && isOver) this.#onIdle()
+    const isDoneSending = this.#next === this.#job.recordCount || this.#failure !== null
+    if (this.#outstandingCount === 0 && isDoneSending) this.#resolveFinished()
   }
 }

@@ -19,7 +19,7 @@ export function nowNs(): number {
   return Number(process.hrtime.bigint())
 }
 
-/** Resolves after the last call. Rejects when the thread fails or `onTurn` throws. */
+/** Calls `onTurn` at each due time, and resolves after the last call. Rejects if it throws or the thread fails. */
 export async function pace(plan: PacerPlan, onTurn: () => void): Promise<void> {
   const worker = new Worker(new URL(`./pacer-thread${EXTENSION}`, import.meta.url), { workerData: plan })
   const failed = new Promise<never>((_, reject) => {

@@ -2,14 +2,14 @@
  * Values for loads. Each begins with a sequence number, by which a reader proves that every record came once and in
  * order.
  *
- * They compress as real data does: they are half random bytes and half repeated text, or real records (flights as
- * JSON).
+ * So that they compress like real data, values are either half random bytes and half repeated text, or real flight
+ * records as JSON.
  */
 import { readFlights } from 'stratalog'
 
 const POOL_SIZE = 1024
 const SEQUENCE_BYTES = 4
-const DUE_AT = SEQUENCE_BYTES
+const DUE_TIME_POSITION = SEQUENCE_BYTES
 const TEXT = Buffer.from('{"carrier":"stratalog","origin":"ABQ","destination":"SFO","delay":-3} ')
 
 export type ValueKind = 'half-random' | 'flights'
@@ -55,7 +55,7 @@ export function halfRandomValues(valueBytes: number): Buffer[] {
   })
 }
 
-/** Each value is the next piece of a long text of flights. */
+/** Cuts consecutive values from the concatenated JSON of the sample flight records. */
 async function flightValues(valueBytes: number): Promise<Buffer[]> {
   const text = Buffer.from((await readFlights()).map(({ value }) => value).join('\n'))
   return Array.from({ length: POOL_SIZE }, (_, index) => {
@@ -69,13 +69,13 @@ export function sequenceOf(value: Buffer): number {
 }
 
 /** Size of the smallest value that has room for a due time. */
-export const STAMPED_VALUE_BYTES_MIN = DUE_AT + 8
+export const STAMPED_VALUE_BYTES_MIN = DUE_TIME_POSITION + 8
 
-/** Writes the due time, in ns of the machine's monotonic clock, into the value. */
-export function stampDue(value: Buffer, dueNs: number): void {
-  value.writeDoubleLE(dueNs, DUE_AT)
+/** Writes the due time (the scheduled send time, in ns of the machine's monotonic clock) into the value. */
+export function stampDueTime(value: Buffer, dueNs: number): void {
+  value.writeDoubleLE(dueNs, DUE_TIME_POSITION)
 }
 
-export function dueOf(value: Buffer): number {
-  return value.readDoubleLE(DUE_AT)
+export function dueTimeOf(value: Buffer): number {
+  return value.readDoubleLE(DUE_TIME_POSITION)
 }

@@ -17,7 +17,7 @@ import { Schedule } from './schedule.ts'
 const RETRY_MS = 10
 /** A system that takes longer to recover counts as broken. */
 const DEADLINE_MS = 180_000
-const LEAD_NS = 100e6
+const START_DELAY_NS = 100e6
 
 /** Throws when a record is not acknowledged within three minutes. */
 export async function probeLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<Outage> {
@@ -31,25 +31,25 @@ export async function probeLoad(job: LoadJob, client: Client, target: ClientTarg
     const sequence = firstRecord + writes.length
     const partition = sequence % partitionCount
     const record = { partition, key: null, value: Buffer.from(pool.value(sequence)) }
-    const writing = untilAcknowledged(writer, record).then(() => watch.acknowledged(partition, nowNs()))
+    const writing = sendWithRetries(writer, record).then(() => watch.recordAck(partition, nowNs()))
     writing.catch(() => {})
     writes.push(writing)
   }
   while (writes.length < partitionCount) write()
   await Promise.all(writes)
   if (job.readyPath !== undefined) await writeFile(job.readyPath, '')
-  const startNs = nowNs() + LEAD_NS
+  const startNs = nowNs() + START_DELAY_NS
   const dueNs = (index: number): number => startNs + schedule.dueNs(index - partitionCount)
-  const count = Math.ceil((dueNs(recordCount - 1) - startNs) / schedule.groupNs) + 1
-  await pace({ startNs, intervalNs: schedule.groupNs, count }, () => {
+  const count = Math.ceil((dueNs(recordCount - 1) - startNs) / schedule.groupIntervalNs) + 1
+  await pace({ startNs, intervalNs: schedule.groupIntervalNs, count }, () => {
     while (writes.length < recordCount && dueNs(writes.length) <= nowNs()) write()
   })
   await Promise.all(writes)
   return watch.outage()
 }
 
-/** Throws the last error after three minutes. */
-export async function untilAcknowledged(writer: Writer, record: Parameters<Writer['send']>[0]): Promise<void> {
+/** Sends a record, and retries until it is acknowledged. Throws the last error after three minutes. */
+export async function sendWithRetries(writer: Writer, record: Parameters<Writer['send']>[0]): Promise<void> {
   const deadlineMs = performance.now() + DEADLINE_MS
   for (;;) {
     try {

@@ -1,6 +1,6 @@
 /**
- * Writes `recordCount` records, or for `secondsMax`, as fast as client and system allow; waits for every
- * acknowledgement.
+ * Writes as fast as the client and the system allow, until `recordCount` records are written or `secondsMax` has
+ * passed. Waits for every acknowledgement.
  */
 import type { Client, ClientTarget, LoadRecord, Writer } from '../clients/client.ts'
 import type { LoadJob } from './job.ts'
@@ -37,17 +37,17 @@ async function writeRange(
   const deadlineMs = performance.now() + (job.secondsMax ?? Number.POSITIVE_INFINITY) * 1000
   let sequence = first
   for (; sequence < end; sequence++) {
-    if (sequence % CLOCK_INTERVAL === 0 && performance.now() > deadlineMs) break
+    if (sequence % RECORDS_PER_DEADLINE_CHECK === 0 && performance.now() > deadlineMs) break
     const writer = writers[writerOf(sequence, job)]!
     const value = pool.value(sequence)
-    const full = writer.enqueue({ partition: partitionOf(sequence, job), key: keyOf(sequence, keys), value })
-    if (full !== undefined) await full
+    const backpressure = writer.enqueue({ partition: partitionOf(sequence, job), key: keyOf(sequence, keys), value })
+    if (backpressure !== undefined) await backpressure
   }
   await Promise.all(writers.map((writer) => writer.flush()))
   return sequence
 }
 
-const CLOCK_INTERVAL = 256
+const RECORDS_PER_DEADLINE_CHECK = 256
 
 /**
  * A writer that waits for the acknowledgement of its first record before sending more, so that the client has connected

@@ -13,52 +13,52 @@ export async function queueLoad(job: LoadJob, meter: Meter): Promise<Partial<Loa
   if (!workQueue?.name) throw new RangeError('the client has no work queues')
   const { name, lanes, warmUpSeconds } = workQueue
   const open = await loadWorkQueue(name)
-  await using queue = await open({ address, queue: topic, lanes })
+  await using queue = await open({ address, queue: topic, concurrency: lanes })
   const pool = await makePayloadPool(job.valueBytes)
   const seen = new Set<number>()
-  let begunCount = 0
-  let endedCount = 0
+  let startedCount = 0
+  let finishedCount = 0
   let warmUpCount = 0
-  const put = (): Promise<void> => queue.put(Buffer.from(pool.value(firstRecord + begunCount++)))
-  const take = (value: Buffer): void => {
+  const put = (): Promise<void> => queue.put(Buffer.from(pool.value(firstRecord + startedCount++)))
+  const checkNotDuplicate = (value: Buffer): void => {
     const sequence = sequenceOf(value)
     if (seen.has(sequence)) throw new Error(`job ${sequence} came twice`)
     seen.add(sequence)
   }
-  // The first job connects the client, and has servers prepare what the queue needs.
+  // The first job is not measured, because it makes the client connect and the servers set up the queue.
   if (kind === 'queue-put') await put()
-  else take(await queue.takeOne())
+  else checkNotDuplicate(await queue.takeOne())
   meter.start()
   const warmUpEndMs = performance.now() + warmUpSeconds * 1000
   let endMs = warmUpEndMs + secondsMax * 1000
-  const mayBegin = (): boolean => begunCount < recordCount && performance.now() < endMs
-  const ended = (): void => {
-    endedCount++
+  const canStartJob = (): boolean => startedCount < recordCount && performance.now() < endMs
+  const onJobFinished = (): void => {
+    finishedCount++
     if (warmUpCount > 0) return
     const nowMs = performance.now()
-    if (nowMs < warmUpEndMs && endedCount < recordCount * WARM_UP_FRACTION) return
-    warmUpCount = endedCount
+    if (nowMs < warmUpEndMs && finishedCount < recordCount * WARM_UP_FRACTION) return
+    warmUpCount = finishedCount
     endMs = nowMs + secondsMax * 1000
     meter.start()
   }
   const runWorker = async (): Promise<void> => {
-    while (mayBegin()) {
+    while (canStartJob()) {
       if (kind === 'queue-put') await put()
       else {
-        begunCount++
-        take(await queue.takeOne())
+        startedCount++
+        checkNotDuplicate(await queue.takeOne())
       }
-      ended()
+      onJobFinished()
     }
   }
   if (kind === 'queue-work') {
     await queue.work(Math.min(lanes, recordCount), (value) => {
-      take(value)
-      begunCount++
-      ended()
-      return mayBegin()
+      checkNotDuplicate(value)
+      startedCount++
+      onJobFinished()
+      return canStartJob()
     })
   } else await Promise.all(Array.from({ length: lanes }, runWorker))
-  const records = endedCount - warmUpCount
-  return { ...meter.read(), records, writtenCount: begunCount, valueBytes: records * job.valueBytes }
+  const records = finishedCount - warmUpCount
+  return { ...meter.read(), records, writtenCount: startedCount, valueBytes: records * job.valueBytes }
 }

@@ -16,7 +16,10 @@ test('beyond it records are due in groups, at the same rate', () => {
     // Never later than evenly spaced, never earlier by more than a group.
     due.forEach((ns, i) => {
       const even = (i / rate) * 1e9
-      ok(ns <= even + 1 && ns > even - schedule.groupNs - 1, `record ${i} at ${rate}/s is due at ${ns}, not ${even}`)
+      ok(
+        ns <= even + 1 && ns > even - schedule.groupIntervalNs - 1,
+        `record ${i} at ${rate}/s is due at ${ns}, not ${even}`,
+      )
     })
   }
 })

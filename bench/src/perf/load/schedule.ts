@@ -1,9 +1,10 @@
 /**
- * Schedules the records of an open loop at a fixed rate, regardless of earlier ones.
+ * Schedules the records of an open loop at a fixed rate, whether or not earlier records have been acknowledged.
  *
- * Records are due at most GROUPS_PER_SECOND_MAX times per second, because a process that is woken more often needs a
- * core for that: at 6,000 per second three are due together. Latency counts from the moment a record was due, so a
- * pause of sender, client or broker is charged to everything that was due meanwhile (no coordinated omission).
+ * Records are due in groups, at most GROUPS_PER_SECOND_MAX times per second, because more frequent wakeups would occupy
+ * a whole core. For example, at 6,000 records per second a group has three records. Latency counts from the moment a
+ * record was due, so a pause of the sender, client or broker affects every record that was due during the pause. This
+ * avoids coordinated omission.
  */
 
 export const GROUPS_PER_SECOND_MAX = 2000
@@ -19,15 +20,15 @@ export class Schedule {
     this.#groupsPerSecond = Math.min(ratePerSecond, GROUPS_PER_SECOND_MAX)
   }
 
-  get groupNs(): number {
+  get groupIntervalNs(): number {
     return NS_PER_SECOND / this.#groupsPerSecond
   }
 
   dueNs(sequence: number): number {
-    const group = Math.floor((sequence * this.#groupsPerSecond) / this.#ratePerSecond + ROUNDING)
-    return group * this.groupNs
+    const group = Math.floor((sequence * this.#groupsPerSecond) / this.#ratePerSecond + ROUNDING_EPSILON)
+    return group * this.groupIntervalNs
   }
 }
 
 /** Keeps rounding errors from moving the first record of a group into the group before. */
-const ROUNDING = 1e-9
+const ROUNDING_EPSILON = 1e-9

@@ -18,7 +18,7 @@ test('passes when every record comes once and in order within its partition', ()
   const check = makeCheck()
   for (const sequence of [1, 3, 0, 5, 2, 4]) {
     equal(check.isComplete, false)
-    equal(check.take(sequence % 2, value(sequence)), sequence)
+    equal(check.checkRecord(sequence % 2, value(sequence)), sequence)
   }
   equal(check.isComplete, true)
   check.assertComplete()
@@ -27,36 +27,36 @@ test('passes when every record comes once and in order within its partition', ()
 test('records of several writers may interleave, those of one may not', () => {
   // Partition 0 has 0 and 4 of the first writer and 2 of the second.
   const check = makeCheck({ writerCount: 2 })
-  for (const sequence of [2, 0, 4]) check.take(0, value(sequence))
-  throws(() => check.take(0, value(0)), /record 0 of partition 0 came after 4/)
+  for (const sequence of [2, 0, 4]) check.checkRecord(0, value(sequence))
+  throws(() => check.checkRecord(0, value(0)), /record 0 of partition 0 came after 4/)
 })
 
 test('records with keys may be in any partition, but only once', () => {
   const check = makeCheck({ keyCount: 3 })
-  check.take(1, value(0))
-  throws(() => check.take(0, value(0)), /record 0 came twice/)
+  check.checkRecord(1, value(0))
+  throws(() => check.checkRecord(0, value(0)), /record 0 came twice/)
 })
 
 test('when the client chooses, records may be in any partition after the first of each', () => {
   const check = makeCheck({ placement: 'by-client' })
-  throws(() => check.take(1, value(0)), /record 0 is in partition 1/)
-  check.take(1, value(2))
-  throws(() => makeCheck().take(1, value(2)), /record 2 is in partition 1/)
+  throws(() => check.checkRecord(1, value(0)), /record 0 is in partition 1/)
+  check.checkRecord(1, value(2))
+  throws(() => makeCheck().checkRecord(1, value(2)), /record 2 is in partition 1/)
 })
 
 test('fails on a repeated, a misplaced, a resized and an unknown record', () => {
   throws(() => {
     const check = makeCheck()
-    check.take(0, value(0))
-    check.take(0, value(0))
+    check.checkRecord(0, value(0))
+    check.checkRecord(0, value(0))
   }, /came after 0/)
-  throws(() => makeCheck().take(1, value(0)), /record 0 is in partition 1/)
-  throws(() => makeCheck().take(0, Buffer.alloc(2 * VALUE_BYTES)), /a value of 32 B/)
-  throws(() => makeCheck().take(0, value(6)), /never written/)
+  throws(() => makeCheck().checkRecord(1, value(0)), /record 0 is in partition 1/)
+  throws(() => makeCheck().checkRecord(0, Buffer.alloc(2 * VALUE_BYTES)), /a value of 32 B/)
+  throws(() => makeCheck().checkRecord(0, value(6)), /never written/)
 })
 
 test('fails when one is missing, and names the first', () => {
   const check = makeCheck()
-  for (const sequence of [0, 1, 2, 4, 5]) check.take(sequence % 2, value(sequence))
+  for (const sequence of [0, 1, 2, 4, 5]) check.checkRecord(sequence % 2, value(sequence))
   throws(() => check.assertComplete(), /read 5 of 6 records; the first that is missing is 3/)
 })

@@ -15,7 +15,7 @@ export class SequenceCheck {
   readonly #options: SequenceCheckOptions
   readonly #seen: Uint8Array
   /** Last number that arrived, by partition and writer; -1 before the first. */
-  readonly #last: Float64Array
+  readonly #lastSequences: Float64Array
   readonly #writerCount: number
   #count = 0
 
@@ -24,20 +24,23 @@ export class SequenceCheck {
     this.#options = options
     this.#writerCount = writerCount
     this.#seen = new Uint8Array(Math.ceil(recordCount / 8))
-    this.#last = new Float64Array(partitionCount * writerCount).fill(-1)
+    this.#lastSequences = new Float64Array(partitionCount * writerCount).fill(-1)
   }
 
-  /** @returns the record's number. Throws when it is repeated, out of order, misplaced, unknown or of another size. */
-  take(partition: number, value: Buffer): number {
+  /**
+   * Checks a record and returns its sequence number. Throws if the record is repeated, out of order, in the wrong
+   * partition, unknown or of the wrong size.
+   */
+  checkRecord(partition: number, value: Buffer): number {
     if (value.length !== this.#options.valueBytes) throw new Error(`a value of ${value.length} B in ${partition}`)
     const sequence = sequenceOf(value)
     if (sequence >= this.#options.recordCount) throw new Error(`record ${sequence} was never written`)
     const expected = partitionOf(sequence, this.#options)
     if (expected !== null && expected !== partition) throw new Error(`record ${sequence} is in partition ${partition}`)
-    const place = partition * this.#writerCount + writerOf(sequence, this.#options)
-    const last = this.#last[place] ?? Number.NaN
+    const slot = partition * this.#writerCount + writerOf(sequence, this.#options)
+    const last = this.#lastSequences[slot] ?? Number.NaN
     if (!(sequence > last)) throw new Error(`record ${sequence} of partition ${partition} came after ${last}`)
-    this.#last[place] = sequence
+    this.#lastSequences[slot] = sequence
     this.#mark(sequence)
     return sequence
   }

@@ -10,7 +10,7 @@ import type { Client, ClientTarget } from '../clients/client.ts'
 import type { LoadJob, SweepTimes } from './job.ts'
 import { nowNs } from './pacer.ts'
 import { makePayloadPool } from './payload.ts'
-import { untilAcknowledged } from './probe-load.ts'
+import { sendWithRetries } from './probe-load.ts'
 
 const POLL_MS = 5
 const NS_PER_SECOND = 1e9
@@ -21,14 +21,14 @@ export async function sweepLoad(job: LoadJob, client: Client, target: ClientTarg
   if (readyPath === undefined || orderPath === undefined) throw new RangeError('a sweep needs readyPath and orderPath')
   const pool = await makePayloadPool(job.valueBytes)
   await using writer = await client.openWriter(target)
-  /** @returns when the last one was acknowledged, ns. */
+  /** Writes one record to each of the partitions, and returns the time of the last acknowledgement in ns. */
   const write = async (partitions: readonly number[], first: number): Promise<number> => {
     const recordOf = (partition: number) => ({
       partition,
       key: null,
       value: Buffer.from(pool.value(first + partition)),
     })
-    await Promise.all(partitions.map((partition) => untilAcknowledged(writer, recordOf(partition))))
+    await Promise.all(partitions.map((partition) => sendWithRetries(writer, recordOf(partition))))
     return nowNs()
   }
   const all = Array.from({ length: partitionCount }, (_, partition) => partition)
@@ -36,8 +36,8 @@ export async function sweepLoad(job: LoadJob, client: Client, target: ClientTarg
   const firstPassSeconds = ((await write(all, firstRecord)) - startNs) / NS_PER_SECOND
   await writeFile(readyPath, '')
   while (!existsSync(orderPath)) await sleep(POLL_MS)
-  const named = new Set(JSON.parse(await readFile(orderPath, 'utf8')) as readonly number[])
-  const namedAtNs = await write([...named], firstRecord + partitionCount)
-  const others = all.filter((partition) => !named.has(partition))
+  const listedPartitions = new Set(JSON.parse(await readFile(orderPath, 'utf8')) as readonly number[])
+  const namedAtNs = await write([...listedPartitions], firstRecord + partitionCount)
+  const others = all.filter((partition) => !listedPartitions.has(partition))
   return { firstPassSeconds, namedAtNs, allAtNs: await write(others, firstRecord + partitionCount) }
 }

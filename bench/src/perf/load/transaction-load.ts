@@ -30,9 +30,9 @@ export async function transactionLoad(job: LoadJob, meter: Meter): Promise<Parti
   // Write a final record to each partition, so that the audit can detect the end.
   await commit(producers[0]!, partitionCount)
   await Promise.all(producers.map((producer) => producer.close()))
-  const audited = { ...job, recordCount: written }
+  const auditJob = { ...job, recordCount: written }
   const target = { address, topic, partitionCount, batching: DEFAULT_BATCHING }
-  const { lostCount, repeatedCount } = await auditLoad(audited, stratalogClient, target)
+  const { lostCount, repeatedCount } = await auditLoad(auditJob, stratalogClient, target)
   if (lostCount + repeatedCount > 0) throw new Error(`${lostCount} records are lost, and ${repeatedCount} came again`)
   return { ...measured, records: summary.count, valueBytes: 0, latencies: { transaction: summary } }
 }

@@ -1,6 +1,6 @@
 /**
- * A broker that only acknowledges, in a process of its own: no check, no log, no disk. The rate that a producer reaches
- * with it is the client's own limit.
+ * A broker in a separate process that acknowledges writes without validating or storing them. The rate that a producer
+ * reaches with it is the client's own limit.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,7 +18,7 @@ export interface NullBroker {
 /**
  * Starts the null broker, which exits with this process at the latest.
  *
- * @param partitionCount of every topic; any topic that clients ask for exists
+ * @param partitionCount the number of partitions in every topic. Any topic that a client requests exists.
  */
 export async function startNullBroker(partitionCount: number, nodeFlags: readonly string[] = []): Promise<NullBroker> {
   const child = fork(join(import.meta.dirname, `main${EXTENSION}`), [String(partitionCount)], {

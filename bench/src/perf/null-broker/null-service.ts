@@ -2,8 +2,8 @@
  * The null broker's request handlers. Every topic exists, and this broker leads all partitions. A batch is acknowledged
  * as soon as it is received.
  *
- * The gRPC server, with its windows and limits, is that of a real broker. Only the record count of each batch is read,
- * to assign offsets.
+ * It uses the real broker's gRPC server, including the flow control windows and limits. Only the record count of each
+ * batch is read, to assign offsets.
  */
 import { createHash } from 'node:crypto'
 import { ClientPort, createLogger, GrpcServer, openLogins } from '@stratalog/broker/testing'
@@ -18,7 +18,7 @@ const LIMITS = {
   produceUnansweredBytes: 64 * MIB,
   fetchOutstandingBytes: 64 * MIB,
 }
-const PRODUCE_SHAPE = { bytesMax: LIMITS.messageBytesMax, fieldCountMax: 100_000, depth: 1 } as const
+const PRODUCE_DECODE_LIMITS = { bytesMax: LIMITS.messageBytesMax, fieldCountMax: 100_000, depth: 1 } as const
 const HOST = '127.0.0.1'
 const BROKER_ID = 1
 const CLUSTER_ID = 'null'
@@ -60,7 +60,7 @@ export async function serveNullBroker(partitionCount: number): Promise<string> {
       })
       call.onHalfClose(() => call.end())
     },
-    PRODUCE_SHAPE,
+    PRODUCE_DECODE_LIMITS,
   )
   clientPort.admit()
   return `${host}:${port}`
@@ -81,8 +81,8 @@ function acknowledge(
   { correlationId, topic, partition, recordBatch }: stratalog.v1.ProduceBatch.$Properties,
   nextOffsets: Map<string, number>,
 ): stratalog.v1.ProduceAck.$Properties {
-  const place = `${topic}-${partition}`
-  const baseOffset = nextOffsets.get(place) ?? 0
-  nextOffsets.set(place, baseOffset + recordCountOf(recordBatch as Buffer, 0))
+  const partitionKey = `${topic}-${partition}`
+  const baseOffset = nextOffsets.get(partitionKey) ?? 0
+  nextOffsets.set(partitionKey, baseOffset + recordCountOf(recordBatch as Buffer, 0))
   return { correlationId: correlationId ?? 0, baseOffset, leaderEpoch: 1, logAppendTimeMs: -1, durability: DURABILITY }
 }

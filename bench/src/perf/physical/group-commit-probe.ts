@@ -1,6 +1,7 @@
 /**
- * Measures writing small groups to many files: 100 files, 4 KiB at a time, in three ways, with 1, 4 and 16 files
- * concurrently. The results decide how the broker's log writes and how many flushes may run (`flush.concurrency.max`).
+ * Measures synced 4 KiB appends across 100 files, with three write methods and with 1, 4 and 16 concurrent appends.
+ * The results guide the choice of the broker's write method and of its limit on concurrent flushes
+ * (`flush.concurrency.max`).
  */
 import { constants, writeSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
@@ -14,7 +15,7 @@ const FILE_COUNT = 100
 const CHUNK = Buffer.alloc(4096, 'x')
 const OPERATION_COUNT = 5000
 const PARALLELISMS = [1, 4, 16]
-const MICROSECONDS = 1e6
+const MICROSECONDS_PER_SECOND = 1e6
 
 interface WriteMethod {
   readonly name: string
@@ -22,11 +23,11 @@ interface WriteMethod {
   readonly append: (file: FileHandle, position: number) => Promise<void>
 }
 
-const CREATE = constants.O_CREAT | constants.O_TRUNC | constants.O_WRONLY
+const CREATE_FLAGS = constants.O_CREAT | constants.O_TRUNC | constants.O_WRONLY
 const WRITE_METHODS: readonly WriteMethod[] = [
   {
     name: 'writev, fdatasync',
-    flags: CREATE,
+    flags: CREATE_FLAGS,
     append: async (file, position) => {
       await file.writev([CHUNK], position)
       await file.datasync()
@@ -34,14 +35,14 @@ const WRITE_METHODS: readonly WriteMethod[] = [
   },
   {
     name: 'write with O_DSYNC',
-    flags: CREATE | constants.O_DSYNC,
+    flags: CREATE_FLAGS | constants.O_DSYNC,
     append: async (file, position) => {
       await file.write(CHUNK, 0, CHUNK.length, position)
     },
   },
   {
     name: 'write on the main thread, fdatasync',
-    flags: CREATE,
+    flags: CREATE_FLAGS,
     append: async (file, position) => {
       writeSync(file.fd, CHUNK, 0, CHUNK.length, position)
       await file.datasync()
@@ -87,7 +88,7 @@ async function measureMethod(
       operationsPerSecond: count / seconds,
       p50Microseconds: p50,
       p99Microseconds: p99,
-      cpuMicrosecondsPerOperation: (cpuSeconds * MICROSECONDS) / count,
+      cpuMicrosecondsPerOperation: (cpuSeconds * MICROSECONDS_PER_SECOND) / count,
     },
   }
 }

@@ -1,4 +1,4 @@
-/** The cost of bytes without a disk or a network: a copy, a checksum, writes to and reads from the page cache. */
+/** Measures operations that need no disk or network: memory copies, checksums, and page cache writes and reads. */
 import { open, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32c } from '@stratalog/proto/records'
@@ -8,14 +8,14 @@ const CHUNK_BYTES = 896 * 1024
 const TOTAL_BYTES = 1e9
 
 export const memoryProbe: Probe = async ({ directory, scale }) => {
-  const times = Math.ceil((TOTAL_BYTES * scale) / CHUNK_BYTES)
-  const bytes = times * CHUNK_BYTES
+  const chunkCount = Math.ceil((TOTAL_BYTES * scale) / CHUNK_BYTES)
+  const bytes = chunkCount * CHUNK_BYTES
   const source = Buffer.alloc(CHUNK_BYTES, 'x')
   const target = Buffer.alloc(CHUNK_BYTES)
   const path = join(directory, 'page-cache.log')
   const file = await open(path, 'w+')
   const repeat = async (step: (index: number) => unknown): Promise<void> => {
-    for (let index = 0; index < times; index++) await step(index)
+    for (let index = 0; index < chunkCount; index++) await step(index)
   }
   try {
     return [

@@ -16,7 +16,11 @@ export type Probe = (context: ProbeContext) => Promise<readonly ProbeSample[]>
 const MEGABYTE = 1e6
 const GIGABYTE = 1e9
 
-/** Measures the throughput and CPU time of `work`, which must process `bytes` bytes. CPU time includes all threads. */
+/**
+ * Measures the throughput and CPU time of `work`, which must process `bytes` bytes. CPU time includes all threads.
+ *
+ * @param cell the name of the benchmark case, which labels the sample in the results
+ */
 export async function measureBytes(
   cell: string,
   bytes: number,

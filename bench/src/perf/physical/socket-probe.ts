@@ -5,7 +5,7 @@ import { Worker } from 'node:worker_threads'
 import { measureBytes, type Probe, type ProbeSample } from './probe.ts'
 
 const KIBIBYTE = 1024
-const FRAMES = [16 * KIBIBYTE, 64 * KIBIBYTE, 1024 * KIBIBYTE]
+const FRAME_SIZES_BYTES = [16 * KIBIBYTE, 64 * KIBIBYTE, 1024 * KIBIBYTE]
 const TOTAL_BYTES = 1e9
 const EXTENSION = import.meta.filename.slice(-3)
 
@@ -13,7 +13,7 @@ export const socketProbe: Probe = async ({ scale }) => {
   const sink = new Worker(new URL(`../load/tcp-thread${EXTENSION}`, import.meta.url), { workerData: 'sink' })
   const [port] = (await once(sink, 'message')) as [number]
   const samples: ProbeSample[] = []
-  for (const frameBytes of FRAMES) {
+  for (const frameBytes of FRAME_SIZES_BYTES) {
     const frameCount = Math.ceil((TOTAL_BYTES * scale) / frameBytes)
     const socket = createConnection({ host: '127.0.0.1', port, noDelay: true })
     await once(socket, 'connect')

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { isMainThread } from 'node:worker_threads'
 import { profileDirectory } from './profile-flags.ts'
 
-const SAMPLING_INTERVAL = 512 * 1024
+const SAMPLING_INTERVAL_BYTES = 512 * 1024
 
 const directory = profileDirectory(process.execArgv)
 if (isMainThread && directory !== null) sampleAllocations(directory)
@@ -18,7 +18,7 @@ function sampleAllocations(directory: string): void {
   const session = new Session()
   session.connect()
   session.post('HeapProfiler.startSampling', {
-    samplingInterval: SAMPLING_INTERVAL,
+    samplingInterval: SAMPLING_INTERVAL_BYTES,
     includeObjectsCollectedByMajorGC: true,
     includeObjectsCollectedByMinorGC: true,
   })

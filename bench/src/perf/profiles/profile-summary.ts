@@ -26,8 +26,8 @@ export async function summarizeProfiles(directory: string): Promise<ProcessProfi
   return profiles
 }
 
-async function readAll<Profile>(directory: string, ending: string): Promise<Profile[]> {
-  const names = (await namesIn(directory)).filter((name) => name.endsWith(ending))
+async function readAll<Profile>(directory: string, extension: string): Promise<Profile[]> {
+  const names = (await namesIn(directory)).filter((name) => name.endsWith(extension))
   return Promise.all(names.map(async (name) => JSON.parse(await readFile(join(directory, name), 'utf8')) as Profile))
 }
 

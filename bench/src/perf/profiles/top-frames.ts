@@ -6,6 +6,7 @@ export interface Frame {
   readonly name: string
   /** File and line, relative to the repository or the package; empty for the engine's own work. */
   readonly place: string
+  /** This function's fraction of the total, from 0 to 1. */
   readonly share: number
 }
 
@@ -15,7 +16,7 @@ interface CallFrame {
   readonly lineNumber: number
 }
 
-/** The used part of a `.cpuprofile`; times in microseconds. */
+/** The fields of a `.cpuprofile` file that are used here. Times are in microseconds. */
 export interface CpuProfile {
   readonly nodes: readonly { readonly id: number; readonly callFrame: CallFrame }[]
   readonly samples: readonly number[]
@@ -30,12 +31,12 @@ export interface AllocationNode {
 }
 
 export interface TopFrames {
-  /** Busy seconds, or bytes. */
+  /** Non-idle seconds for a CPU profile, or bytes for an allocation profile. */
   readonly total: number
   readonly frames: readonly Frame[]
 }
 
-const MICROSECONDS = 1e6
+const MICROSECONDS_PER_SECOND = 1e6
 
 /** Combines profiles of the same process or kind of process. Idle time is excluded. */
 export function topByTime(profiles: readonly CpuProfile[], frameCount: number): TopFrames {
@@ -45,7 +46,7 @@ export function topByTime(profiles: readonly CpuProfile[], frameCount: number): 
     for (const [index, id] of samples.entries()) {
       const frame = frames.get(id)
       if (frame !== undefined && frame.functionName !== '(idle)') {
-        sums.add(frame, (timeDeltas[index] ?? 0) / MICROSECONDS)
+        sums.add(frame, (timeDeltas[index] ?? 0) / MICROSECONDS_PER_SECOND)
       }
     }
   }
@@ -54,10 +55,10 @@ export function topByTime(profiles: readonly CpuProfile[], frameCount: number): 
 
 export function topByBytes(heads: readonly AllocationNode[], frameCount: number): TopFrames {
   const sums = new FrameSums()
-  const open = [...heads]
-  for (let node = open.pop(); node !== undefined; node = open.pop()) {
+  const pendingNodes = [...heads]
+  for (let node = pendingNodes.pop(); node !== undefined; node = pendingNodes.pop()) {
     sums.add(node.callFrame, node.selfSize)
-    for (const child of node.children) open.push(child)
+    for (const child of node.children) pendingNodes.push(child)
   }
   return sums.top(frameCount)
 }
@@ -88,13 +89,13 @@ class FrameSums {
   }
 }
 
-const PACKAGES = 'node_modules/'
+const NODE_MODULES = 'node_modules/'
 const ROOT = new URL('../../../../', import.meta.url).href
 
 /** Returns `file:line`, with the path relative to the repository or to `node_modules`. */
 function locationOf({ url, lineNumber }: CallFrame): string {
   if (url === '') return ''
-  const packageAt = url.lastIndexOf(PACKAGES)
-  const short = packageAt === -1 ? url.replace(ROOT, '') : url.slice(packageAt + PACKAGES.length)
+  const packageAt = url.lastIndexOf(NODE_MODULES)
+  const short = packageAt === -1 ? url.replace(ROOT, '') : url.slice(packageAt + NODE_MODULES.length)
   return `${short}:${lineNumber + 1}`
 }

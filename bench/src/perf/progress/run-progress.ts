@@ -1,6 +1,7 @@
 /**
  * Shows a workload's progress on standard error: the current turn, contender and case, the elapsed time and the
- * estimated time left. A terminal gets one line that is updated; other outputs get a line for each step.
+ * estimated time left. A turn is one contender's run in one round. On a terminal, a single line is updated in place.
+ * Otherwise each step is printed on a new line.
  */
 import ora, { type Ora } from 'ora'
 import type { TurnName, TurnRecord } from '../results/turn-record.ts'
@@ -17,32 +18,32 @@ export class RunProgress implements Disposable {
   readonly #finished: TurnRecord[] = []
   #planned: readonly string[] = []
   #turnStartedAtMs = 0
-  #turn = ''
-  #line: Ora | null = null
+  #turnLabel = ''
+  #spinner: Ora | null = null
 
   constructor(workload: string) {
     this.#workload = workload
   }
 
-  /** @param planned contender of every turn, in order */
+  /** @param planned the contender's name for each planned turn, in order */
   begin(planned: readonly string[]): void {
     this.#planned = planned
     if (!process.stderr.isTTY) return
     const spinner = { interval: REDRAW_INTERVAL_MS, frames: FRAMES }
-    this.#line = ora({ spinner, discardStdin: false, suffixText: () => this.#times() }).start(this.#workload)
+    this.#spinner = ora({ spinner, discardStdin: false, suffixText: () => this.#formatTimes() }).start(this.#workload)
   }
 
   startTurn({ contender, durabilityClass, round }: TurnName): void {
     this.#turnStartedAtMs = performance.now()
     const position = `turn ${this.#finished.length + 1} of ${this.#planned.length}`
-    this.#turn = `${this.#workload}, ${position}: ${contender} ${durabilityClass}, round ${round}`
-    if (this.#line === null) console.error(`${this.#turn} ${this.#times()}`)
-    else this.#line.text = this.#turn
+    this.#turnLabel = `${this.#workload}, ${position}: ${contender} ${durabilityClass}, round ${round}`
+    if (this.#spinner === null) console.error(`${this.#turnLabel} ${this.#formatTimes()}`)
+    else this.#spinner.text = this.#turnLabel
   }
 
   step(name: string): void {
-    if (this.#line === null) console.error(name)
-    else this.#line.text = `${this.#turn}, ${name.trim()}`
+    if (this.#spinner === null) console.error(name)
+    else this.#spinner.text = `${this.#turnLabel}, ${name.trim()}`
   }
 
   endTurn(turn: TurnRecord): void {
@@ -50,10 +51,10 @@ export class RunProgress implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#line?.stop()
+    this.#spinner?.stop()
   }
 
-  #times(): string {
+  #formatTimes(): string {
     const now = performance.now()
     const elapsed = minutesAndSeconds((now - this.#startedAtMs) / MS_PER_SECOND)
     const remaining = this.#planned.slice(this.#finished.length)

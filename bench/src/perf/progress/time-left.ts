@@ -1,4 +1,7 @@
-/** Estimates the remaining time of a run, assuming that all turns of a contender take about equally long. */
+/**
+ * Estimates the remaining time of a run. A turn is one contender's run in one round, and all turns of a contender are
+ * assumed to take about equally long.
+ */
 
 export interface FinishedTurn {
   readonly contender: string
@@ -6,8 +9,8 @@ export interface FinishedTurn {
 }
 
 /**
- * @param remaining contenders of the remaining turns, the present one first
- * @param sinceTurnSeconds time since the present turn began
+ * @param remaining contenders of the remaining turns, starting with the current turn
+ * @param sinceTurnSeconds time since the current turn began
  * @returns seconds, or null before any turn is over
  */
 export function secondsLeft(
@@ -20,16 +23,16 @@ export function secondsLeft(
     const contenderTurns = finished.filter((turn) => turn.contender === contender)
     return meanSeconds(contenderTurns.length === 0 ? finished : contenderTurns)
   }
-  const [present = 0, ...later] = remaining.map(secondsOf)
-  return later.reduce((sum, each) => sum + each, Math.max(0, present - sinceTurnSeconds))
+  const [currentTurnSeconds = 0, ...later] = remaining.map(secondsOf)
+  return later.reduce((sum, each) => sum + each, Math.max(0, currentTurnSeconds - sinceTurnSeconds))
 }
 
-const MINUTE = 60
+const SECONDS_PER_MINUTE = 60
 
 /** Like `12:05`. */
 export function minutesAndSeconds(seconds: number): string {
   const whole = Math.round(seconds)
-  return `${Math.floor(whole / MINUTE)}:${String(whole % MINUTE).padStart(2, '0')}`
+  return `${Math.floor(whole / SECONDS_PER_MINUTE)}:${String(whole % SECONDS_PER_MINUTE).padStart(2, '0')}`
 }
 
 function meanSeconds(turns: readonly FinishedTurn[]): number {

@@ -14,7 +14,7 @@ export interface BareCounts {
   readonly fileBytes: number
 }
 
-/** Runs in this thread. Throws on corruption. */
+/** Decodes the files synchronously, on the calling thread. Throws on corruption. */
 export function decodeBare(paths: readonly string[]): BareCounts {
   const counts = { recordCount: 0, contentBytes: 0, fileBytes: 0 }
   for (const path of paths) {
@@ -29,16 +29,16 @@ export function decodeBare(paths: readonly string[]): BareCounts {
 }
 
 function decodeFile(fd: number, counts: { recordCount: number; contentBytes: number; fileBytes: number }): void {
-  let rest = 0
+  let carriedOverBytes = 0
   let chunk = Buffer.allocUnsafe(CHUNK_BYTES)
   for (;;) {
-    const readBytes = readSync(fd, chunk, rest, chunk.length - rest, null)
+    const readBytes = readSync(fd, chunk, carriedOverBytes, chunk.length - carriedOverBytes, null)
     if (readBytes === 0) {
-      if (rest > 0) throw new Error(`${rest} bytes are no whole batch`)
+      if (carriedOverBytes > 0) throw new Error(`${carriedOverBytes} bytes are no whole batch`)
       return
     }
     counts.fileBytes += readBytes
-    const end = rest + readBytes
+    const end = carriedOverBytes + readBytes
     let position = 0
     for (const batch of iterateBatches(chunk, { end, partialTail: 'stop' })) {
       if (!verifyBatchCrc(chunk, batch.position, batch.header.sizeBytes)) throw new Error('the CRC does not match')
@@ -49,8 +49,8 @@ function decodeFile(fd: number, counts: { recordCount: number; contentBytes: num
         counts.contentBytes += (key?.length ?? 0) + (value?.length ?? 0)
       })
     }
-    rest = end - position
-    const next = rest === chunk.length ? Buffer.allocUnsafe(chunk.length * 2) : chunk
+    carriedOverBytes = end - position
+    const next = carriedOverBytes === chunk.length ? Buffer.allocUnsafe(chunk.length * 2) : chunk
     chunk.copy(next, 0, position, end)
     chunk = next
   }

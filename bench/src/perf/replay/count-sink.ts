@@ -1,4 +1,4 @@
-/** A sink for the engine's workers that touches every record's key and value, and keeps nothing. */
+/** A sink for the replay engine's workers. It accesses every record's key and value, and stores nothing. */
 import type { ReplaySplit, SplitHandler } from '@stratalog/consumer'
 
 /** Called by the engine for each split. */

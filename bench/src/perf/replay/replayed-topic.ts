@@ -1,4 +1,4 @@
-/** A written topic that is read as a whole in different ways. */
+/** Reads an already filled topic in full: by a replay from its files or from the cluster, or with `cat`. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
@@ -26,8 +26,8 @@ export interface ReplayedTopicOptions {
 
 const run = promisify(execFile)
 
-const MARKS_TIMEOUT_MS = 30_000
-const MARKS_INTERVAL_MS = 100
+const VISIBILITY_TIMEOUT_MS = 30_000
+const VISIBILITY_POLL_MS = 100
 /** Number of splits: enough to keep four threads busy until the end. */
 const SPLITS = 16
 
@@ -38,7 +38,7 @@ export class ReplayedTopic {
     this.#options = options
   }
 
-  get paths(): string[] {
+  get segmentPaths(): string[] {
     const topics = join(this.#options.dataDir, 'topics')
     return readdirSync(topics)
       .filter((name) => name.startsWith(`${this.#options.topic}-`))
@@ -51,29 +51,29 @@ export class ReplayedTopic {
    * Waits until all records are visible to readers of the data directory. The broker writes its committed offsets there
    * once per second.
    */
-  async waitForMarks(): Promise<void> {
+  async waitUntilVisibleOnDisk(): Promise<void> {
     const { dataDir, topic, partitionCount, recordCount } = this.#options
     await using source = folderSource(dataDir)
-    const places = Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
-    const deadlineMs = performance.now() + MARKS_TIMEOUT_MS
+    const partitions = Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
+    const deadlineMs = performance.now() + VISIBILITY_TIMEOUT_MS
     for (;;) {
-      const bounds = await source.bounds(places)
+      const bounds = await source.bounds(partitions)
       if (bounds.reduce((sum, { visibleEnd }) => sum + visibleEnd, 0) >= recordCount) return
       if (performance.now() > deadlineMs) throw new Error('the folder never showed all that was written')
-      await sleep(MARKS_INTERVAL_MS)
+      await sleep(VISIBILITY_POLL_MS)
     }
   }
 
   async replay(from: 'files' | 'cluster', sink: ReplaySink, parallelism: number, signal?: AbortSignal): Promise<void> {
-    const wanted = this.#options.recordCount
+    const expectedCount = this.#options.recordCount
     const { recordCount } = await this.#withSource(from, (source, manifest) =>
       replay({ source, manifest, sink, parallelism, ...(signal && { signal }) }),
     )
-    if (recordCount !== wanted) throw new Error(`${from}: ${recordCount} of ${wanted} records`)
+    if (recordCount !== expectedCount) throw new Error(`${from}: ${recordCount} of ${expectedCount} records`)
   }
 
   async cat(): Promise<void> {
-    const child = spawn('cat', this.paths, { stdio: ['ignore', 'ignore', 'inherit'] })
+    const child = spawn('cat', this.segmentPaths, { stdio: ['ignore', 'ignore', 'inherit'] })
     const [status] = await once(child, 'exit')
     if (status !== 0) throw new Error(`cat ended with ${status}`)
   }
@@ -84,7 +84,7 @@ export class ReplayedTopic {
    */
   async dropFromCache(): Promise<void> {
     await run('sync')
-    for (const path of this.paths) await run('dd', [`if=${path}`, 'iflag=nocache', 'count=0', 'status=none'])
+    for (const path of this.segmentPaths) await run('dd', [`if=${path}`, 'iflag=nocache', 'count=0', 'status=none'])
   }
 
   async #withSource<Result>(

@@ -70,6 +70,6 @@ function bar({ min, median, max }: PlotPoint, { x, label, y, color, digits }: Ba
 `
 }
 
-function round(place: number): number {
-  return Math.round(place * 10) / 10
+function round(coordinate: number): number {
+  return Math.round(coordinate * 10) / 10
 }

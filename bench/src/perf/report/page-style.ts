@@ -1,4 +1,4 @@
-/** Style of the report page: the reader's own font, light or dark as the system is. */
+/** The report page's stylesheet. It uses the system font and follows the system's light or dark mode. */
 
 export const PAGE_STYLE = `
 :root { color-scheme: light dark; --text: light-dark(#1c2128, #dfe4ea); --soft: light-dark(#5b6570, #98a2ad);

@@ -1,6 +1,6 @@
 /**
  * The report as one self-contained page: targets, then each workload with plots, tables, settings and profiles. Figures
- * of different classes of durability never share a plot.
+ * of different durability classes never share a plot.
  */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
 import { machineText, reducedRunText, settingsTable } from '../results/run-notes.ts'
@@ -66,15 +66,15 @@ ${profileSection(run)}`
 }
 
 function classSection({ samples }: StoredRun, durabilityClass: DurabilityClass, palette: Palette): Markup {
-  const ofClass = samples.filter((sample) => sample.durabilityClass === durabilityClass)
-  const plots = plotsOf(ofClass).map(
+  const classSamples = samples.filter((sample) => sample.durabilityClass === durabilityClass)
+  const plots = plotsOf(classSamples).map(
     (plot) => markup`<figure><figcaption>${plot.title}</figcaption>
 ${drawPlot(plot, palette)}</figure>
 `,
   )
   return markup`<h3>${durabilityClass}: ${CLASS_MEANINGS[durabilityClass]}</h3>
 <div class="plots">${plots}</div>
-<details open><summary>Figures</summary>${figureTables(ofClass).map(tableOf)}</details>
+<details open><summary>Figures</summary>${figureTables(classSamples).map(tableOf)}</details>
 `
 }
 
@@ -106,10 +106,10 @@ const MEGABYTE = 1e6
 /** Two tables for each process: by CPU time and by allocated bytes. */
 function profileTables({ name, durabilityClass, profiles }: ContenderInfo): FigureTable[] {
   return profiles.flatMap(({ process, time, allocations }) => {
-    const whose = `${name} ${durabilityClass}, ${process}`
+    const processLabel = `${name} ${durabilityClass}, ${process}`
     return [
-      framesTable(`${whose}: ${time.total.toFixed(1)} s of work`, time.frames),
-      framesTable(`${whose}: ${(allocations.total / MEGABYTE).toFixed(0)} MB allocated`, allocations.frames),
+      framesTable(`${processLabel}: ${time.total.toFixed(1)} s of work`, time.frames),
+      framesTable(`${processLabel}: ${(allocations.total / MEGABYTE).toFixed(0)} MB allocated`, allocations.frames),
     ]
   })
 }

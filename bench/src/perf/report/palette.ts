@@ -1,11 +1,11 @@
 /**
  * Colours of contenders. A contender keeps its colour in all plots of a report. All are readable on white and black.
  */
-import { OURS } from '../results/figure-tables.ts'
+import { STRATALOG_CONTENDER } from '../results/figure-tables.ts'
 
-const OURS_COLOR = '#4c7dff'
-const LIMIT_COLOR = '#8b939c'
-const OTHERS = [
+const STRATALOG_COLOR = '#4c7dff'
+const BASELINE_COLOR = '#8b939c'
+const COMPETITOR_COLORS = [
   '#f0883e',
   '#3fb68b',
   '#d65db1',
@@ -20,12 +20,14 @@ const OTHERS = [
 
 export type Palette = ReadonlyMap<string, string>
 
-/** Other contenders get colours in order of name; after ten, colours repeat. */
+/** Stratalog and the `bare` baseline have fixed colours. The others get one of ten colours, in order of name. */
 export function paletteOf(contenders: Iterable<string>): Palette {
-  const others = [...new Set(contenders)].filter((name) => name !== OURS && name !== 'bare').sort()
+  const others = [...new Set(contenders)].filter((name) => name !== STRATALOG_CONTENDER && name !== 'bare').sort()
   return new Map([
-    [OURS, OURS_COLOR],
-    ['bare', LIMIT_COLOR],
-    ...others.map((name, index) => [name, OTHERS[index % OTHERS.length] ?? LIMIT_COLOR] as const),
+    [STRATALOG_CONTENDER, STRATALOG_COLOR],
+    ['bare', BASELINE_COLOR],
+    ...others.map(
+      (name, index) => [name, COMPETITOR_COLORS[index % COMPETITOR_COLORS.length] ?? BASELINE_COLOR] as const,
+    ),
   ])
 }

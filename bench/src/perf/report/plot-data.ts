@@ -1,5 +1,5 @@
-/** The data of a plot: one figure of one workload in one class of durability, by case and contender. */
-import { keysOf, measuredOf } from '../results/figure-tables.ts'
+/** The data of a plot: one figure (metric) of one workload in one durability class, by case and contender. */
+import { keysOf, measuredFigures } from '../results/figure-tables.ts'
 import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from '../results/figures.ts'
 import { type Sample, valuesOf } from '../results/samples.ts'
 import { type Spread, spreadOf } from '../results/statistics.ts'
@@ -18,7 +18,7 @@ export interface PlotData {
 /** @param samples the samples of one workload and durability class */
 export function plotsOf(samples: readonly Sample[]): PlotData[] {
   return FIGURE_GROUPS.flatMap((group) =>
-    measuredOf(samples, figuresOf(group))
+    measuredFigures(samples, figuresOf(group))
       .slice(0, group.plotCount)
       .map((figure) => plotOf(samples, figure)),
   )

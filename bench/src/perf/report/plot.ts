@@ -3,9 +3,9 @@ import { barPlot } from './bar-plot.ts'
 import type { Markup } from './markup.ts'
 import type { Palette } from './palette.ts'
 import type { PlotData } from './plot-data.ts'
-import { isOverSizes, sizePlot } from './size-plot.ts'
+import { sizePlot, suitsSizePlot } from './size-plot.ts'
 
-/** SVG; its styles come from the surrounding document. */
+/** Returns an SVG element, which takes its styles from the surrounding document. */
 export function drawPlot(plot: PlotData, palette: Palette): Markup {
-  return isOverSizes(plot) ? sizePlot(plot, palette) : barPlot(plot, palette)
+  return suitsSizePlot(plot) ? sizePlot(plot, palette) : barPlot(plot, palette)
 }

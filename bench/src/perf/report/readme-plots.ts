@@ -1,4 +1,4 @@
-/** Plots for bench/README.md: the first figure of each run in every class that compares several contenders. */
+/** Plots for bench/README.md: a run's first figure, for each durability class that has several contenders. */
 import type { StoredRun } from '../results/stored-runs.ts'
 import { DURABILITY_CLASSES } from '../systems/system.ts'
 import { paletteOf } from './palette.ts'
@@ -11,7 +11,7 @@ export interface ReadmePlot {
   readonly svg: string
 }
 
-/** Greys that are readable on white and on black: an image does not know its background. */
+/** Uses greys that are readable on white and on black, because the image may be shown on either. */
 const STYLE = `<style>text{font:12px system-ui,"Segoe UI","DejaVu Sans",sans-serif;fill:#7d8590}.case{font-weight:600}
 .grid{stroke:#7d8590;stroke-opacity:.3}.whisker{stroke:#7d8590;fill:none}</style>`
 

@@ -8,14 +8,14 @@ import { reportPage } from './page.ts'
 import { publishedFiles } from './published-files.ts'
 import { readmePart, replacePart } from './readme-part.ts'
 
-const BENCH = join(import.meta.dirname, '../../..')
+const BENCH_DIRECTORY = join(import.meta.dirname, '../../..')
 
 /** The published runs, with their tables and plots. */
-export const PUBLISHED_DIRECTORY: string = join(BENCH, 'results/latest')
-export const README_PATH: string = join(BENCH, 'README.md')
+export const PUBLISHED_DIRECTORY: string = join(BENCH_DIRECTORY, 'results/latest')
+export const README_PATH: string = join(BENCH_DIRECTORY, 'README.md')
 
-/** Default directory of runs; not in the repository. */
-const OUT_DIRECTORY = join(BENCH, 'out')
+/** The default output directory for runs. It is not under version control. */
+const OUT_DIRECTORY = join(BENCH_DIRECTORY, 'out')
 
 interface ReportFlags {
   readonly from?: string

@@ -1,4 +1,4 @@
-/** Scales, and the round numbers on axes. */
+/** Scales that map values to plot coordinates, and axis ticks. */
 
 export type Scale = (value: number) => number
 
@@ -36,7 +36,7 @@ const MAGNITUDES = [
   [1e3, 'k'],
 ] as const
 
-/** Like `20k`, for axes. */
+/** Formats an axis label, such as `20k`. */
 export function tickText(value: number): string {
   const [size, letter] = MAGNITUDES.find(([magnitude]) => value >= magnitude) ?? [1, '']
   return `${Number((value / size).toPrecision(3))}${letter}`

@@ -20,8 +20,8 @@ interface Line {
   readonly points: readonly { readonly x: number; readonly point: PlotPoint }[]
 }
 
-/** Whether all cases are sizes, and enough of them for a line. */
-export function isOverSizes({ points }: PlotData): boolean {
+/** Whether the data suits a size plot: at least three cases, all named after a size, and only positive values. */
+export function suitsSizePlot({ points }: PlotData): boolean {
   const cases = new Set(points.map((point) => point.case))
   return cases.size >= 3 && [...cases].every((name) => sizeOf(name) !== null) && points.every(({ min }) => min > 0)
 }
@@ -68,18 +68,18 @@ function lineOf({ color, points }: Line, y: Scale): Markup {
 ${marks}`
 }
 
-/** Names at the ends of the lines, moved apart where lines end close to each other. */
+/** Draws the contenders' names at the ends of their lines, moved apart where they would overlap. */
 function labels(lines: readonly Line[], y: Scale): Markup[] {
-  const wanted = lines
+  const preferredLabels = lines
     .map(({ contender, color, points }) => ({ contender, color, y: y(points.at(-1)?.point.median ?? 1) }))
     .sort((a, b) => a.y - b.y)
-  const places = spreadApart(
-    wanted.map((label) => label.y),
+  const coordinates = spreadApart(
+    preferredLabels.map((label) => label.y),
     { distance: LABEL_HEIGHT, end: BOTTOM },
   )
-  return wanted.map(
+  return preferredLabels.map(
     ({ contender, color }, index) =>
-      markup`<text x="${RIGHT + 6}" y="${round(places[index] ?? 0) + 4}" style="fill:${color}">${contender}</text>
+      markup`<text x="${RIGHT + 6}" y="${round(coordinates[index] ?? 0) + 4}" style="fill:${color}">${contender}</text>
 `,
   )
 }
@@ -89,11 +89,12 @@ function labels(lines: readonly Line[], y: Scale): Markup[] {
  * `end`.
  */
 export function spreadApart(
-  places: readonly number[],
+  coordinates: readonly number[],
   { distance, end }: { readonly distance: number; readonly end: number },
 ): number[] {
   const moved: number[] = []
-  for (const place of places) moved.push(Math.max(place, (moved.at(-1) ?? Number.NEGATIVE_INFINITY) + distance))
+  for (const coordinate of coordinates)
+    moved.push(Math.max(coordinate, (moved.at(-1) ?? Number.NEGATIVE_INFINITY) + distance))
   let limit = end
   for (let index = moved.length - 1; index >= 0; index--) {
     moved[index] = Math.min(moved[index] ?? 0, limit)
@@ -102,6 +103,6 @@ export function spreadApart(
   return moved
 }
 
-function round(place: number): number {
-  return Math.round(place * 10) / 10
+function round(coordinate: number): number {
+  return Math.round(coordinate * 10) / 10
 }

@@ -7,13 +7,13 @@ import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from './figures.ts
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from './samples.ts'
 import { numberCell, spreadCell, spreadOf } from './statistics.ts'
 
-/** The contender to which all others are compared, by default. */
-export const OURS = 'stratalog'
+/** Stratalog's contender name. By default, all other contenders are compared with it. */
+export const STRATALOG_CONTENDER = 'stratalog'
 
 /** Columns before the first figure; they are aligned left. */
 export const KEY_COLUMN_COUNT = 3
 
-/** Every row has as many cells as the head. */
+/** A table of formatted text. Every row has as many cells as the header row, `head`. */
 export interface FigureTable {
   readonly title: string
   readonly head: readonly string[]
@@ -25,7 +25,7 @@ const RATIO_DIGITS = 2
 /** With `brief`, only the main figures of each group are included. */
 export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief' = 'full'): FigureTable[] {
   return FIGURE_GROUPS.flatMap((group) => {
-    const names = measuredOf(samples, figuresOf(group)).slice(0, detail === 'brief' ? group.briefCount : undefined)
+    const names = measuredFigures(samples, figuresOf(group)).slice(0, detail === 'brief' ? group.briefCount : undefined)
     const main = names[0]
     if (main === undefined) return []
     const keys = keysOf(samples)
@@ -53,7 +53,7 @@ export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief
   })
 }
 
-export function measuredOf(samples: readonly Sample[], names: readonly FigureName[]): FigureName[] {
+export function measuredFigures(samples: readonly Sample[], names: readonly FigureName[]): FigureName[] {
   return names.filter((name) => samples.some(({ figures }) => figures[name] !== undefined))
 }
 
@@ -83,15 +83,17 @@ function medianCell(values: readonly number[], figure: FigureName): string {
  * itself Stratalog.
  */
 function stratalogKeyFor(keys: readonly SampleKey[], over: SampleKey): SampleKey | null {
-  if (isOurs(over)) return null
-  const ours = (some: readonly SampleKey[]): SampleKey[] =>
-    some.filter((key) => isOurs(key) && key.cell === over.cell && key.durabilityClass === over.durabilityClass)
-  return ours(keys.slice(0, keys.indexOf(over))).at(-1) ?? ours(keys)[0] ?? null
+  if (isStratalog(over)) return null
+  const matchingStratalogKeys = (candidates: readonly SampleKey[]): SampleKey[] =>
+    candidates.filter(
+      (key) => isStratalog(key) && key.cell === over.cell && key.durabilityClass === over.durabilityClass,
+    )
+  return matchingStratalogKeys(keys.slice(0, keys.indexOf(over))).at(-1) ?? matchingStratalogKeys(keys)[0] ?? null
 }
 
 /** Whether the contender is Stratalog, through its own client or another one, such as `stratalog/java`. */
-function isOurs({ contender }: SampleKey): boolean {
-  return contender === OURS || contender.startsWith(`${OURS}/`)
+function isStratalog({ contender }: SampleKey): boolean {
+  return contender === STRATALOG_CONTENDER || contender.startsWith(`${STRATALOG_CONTENDER}/`)
 }
 
 function ratioCell(samples: readonly Sample[], figure: FigureName, over: SampleKey, ours: SampleKey | null): string {

@@ -1,4 +1,4 @@
-/** Every figure that scenarios measure: title, decimal places, and whether higher or lower is better. */
+/** Every figure (metric) that scenarios measure: title, decimal places, and whether higher or lower is better. */
 
 export interface Figure {
   readonly title: string
@@ -83,13 +83,13 @@ export type FigureName = keyof typeof FIGURES
 export interface FigureGroup {
   readonly title: string
   readonly prefixes: readonly string[]
-  /** How many of the first measured figures are plotted. */
+  /** Only the first `plotCount` measured figures of the group are plotted. */
   readonly plotCount: number
-  /** How many of the first measured figures are shown in bench/README.md. */
+  /** Only the first `briefCount` measured figures of the group are shown in bench/README.md. */
   readonly briefCount: number
 }
 
-/** Each figure belongs to the first group that fits; the last takes the rest. */
+/** Each figure belongs to the first group with a matching prefix. The last group matches every name. */
 export const FIGURE_GROUPS: readonly FigureGroup[] = [
   { title: 'Writing', prefixes: ['write'], plotCount: 2, briefCount: 1 },
   { title: 'Reading', prefixes: ['read'], plotCount: 2, briefCount: 1 },

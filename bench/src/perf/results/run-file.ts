@@ -21,6 +21,7 @@ export interface Machine {
 
 export interface RunHeader {
   readonly schema: number
+  /** When the file was written, in ISO 8601 format. */
   readonly at: string
   readonly machine: Machine
   readonly versions: Versions
@@ -55,11 +56,11 @@ function machine(): Machine {
 }
 
 async function versions(): Promise<Versions> {
-  return { stratalog: await ownVersion(), commit: await commit(), node: process.version, v8: process.versions.v8 }
+  return { stratalog: await packageVersion(), commit: await commit(), node: process.version, v8: process.versions.v8 }
 }
 
-/** Version of this package, and so of the brokers. */
-export async function ownVersion(): Promise<string> {
+/** Returns the version of this package, which is also the brokers' version. */
+export async function packageVersion(): Promise<string> {
   const manifest = await readFile(join(import.meta.dirname, '../../../package.json'), 'utf8')
   return (JSON.parse(manifest) as { readonly version: string }).version
 }

@@ -12,7 +12,7 @@ export function machineText({ at, machine, versions }: StoredRun): string {
   return `${at.slice(0, 10)}, ${version}, Node ${versions.node}. ${cpuCount} cores of ${cpu}, ${memory}, Linux ${kernel}.`
 }
 
-/** Null for a run of the whole workload. */
+/** Returns a note if the run used only a fraction of the workload's data, and null otherwise. */
 export function reducedRunText({ scale, samples }: StoredRun): string | null {
   const rounds = Math.max(0, ...samples.map(({ round }) => round))
   if (scale >= 1) return null

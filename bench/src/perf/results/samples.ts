@@ -1,4 +1,7 @@
-/** The measurements of a contender, compared round by round, so that drifts of the machine cancel out. */
+/**
+ * The measurements of the contenders (the systems under test). They are compared round by round, so that drift in the
+ * machine's speed cancels out.
+ */
 import type { DurabilityClass } from '../systems/system.ts'
 import type { FigureName } from './figures.ts'
 
@@ -10,7 +13,7 @@ export interface Sample {
   /** Name in the workload file, without the durability class: `stratalog`, `kafka/java`. */
   readonly contender: string
   readonly durabilityClass: DurabilityClass
-  /** A case of the workload, such as `1 KiB`. */
+  /** The name of a case of the workload, such as `1 KiB`. */
   readonly cell: string
   readonly round: number
   readonly figures: Readonly<Partial<Record<FigureName, number>>>
@@ -19,24 +22,24 @@ export interface Sample {
 export type SampleKey = Pick<Sample, 'contender' | 'durabilityClass' | 'cell'>
 
 export function valuesOf(samples: readonly Sample[], key: SampleKey, figure: FigureName): number[] {
-  return samples.filter((sample) => isOf(sample, key)).flatMap(({ figures }) => figures[figure] ?? [])
+  return samples.filter((sample) => matchesKey(sample, key)).flatMap(({ figures }) => figures[figure] ?? [])
 }
 
-/** `of` divided by `over` in each round that has both, unless `over` is 0. */
+/** Returns the figure of `of` divided by that of `over`, per round. Skips rounds that lack one or divide by 0. */
 export function ratiosOf(
   samples: readonly Sample[],
   figure: FigureName,
   { of, over }: { readonly of: SampleKey; readonly over: SampleKey },
 ): number[] {
   return samples
-    .filter((sample) => isOf(sample, of))
+    .filter((sample) => matchesKey(sample, of))
     .flatMap(({ round, figures }) => {
       const value = figures[figure]
-      const other = samples.find((sample) => sample.round === round && isOf(sample, over))?.figures[figure]
+      const other = samples.find((sample) => sample.round === round && matchesKey(sample, over))?.figures[figure]
       return value === undefined || other === undefined || other === 0 ? [] : [value / other]
     })
 }
 
-function isOf(sample: Sample, { contender, durabilityClass, cell }: SampleKey): boolean {
+function matchesKey(sample: Sample, { contender, durabilityClass, cell }: SampleKey): boolean {
   return sample.contender === contender && sample.durabilityClass === durabilityClass && sample.cell === cell
 }

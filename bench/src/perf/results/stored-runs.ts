@@ -17,7 +17,7 @@ const envelopeSchema = z.looseObject({
   samples: z.array(z.looseObject({})),
 })
 
-/** Rejects with a RangeError when the file is no run of a workload, or has another schema. */
+/** Rejects with a RangeError if the file is not a workload's result file, or has another schema version. */
 export async function readRun(path: string): Promise<StoredRun> {
   const run = asRun(await readFile(path, 'utf8'))
   if (run === null)
@@ -43,16 +43,16 @@ function asRun(text: string): StoredRun | null {
   return envelopeSchema.safeParse(content).success ? (content as StoredRun) : null
 }
 
-/** A run as the repository keeps it: a line for each sample, turn and contender. */
+/** Serializes a run for the repository, with rounded numbers and one line per sample, turn and contender. */
 export function publishedText(run: StoredRun): string {
   const parts = Object.entries(run).map(([name, value]) => {
-    const items = Array.isArray(value) ? value.map((item) => `\n    ${compact(item)}`) : null
-    return `  ${JSON.stringify(name)}: ${items === null ? compact(value) : `[${items.join(',')}\n  ]`}`
+    const items = Array.isArray(value) ? value.map((item) => `\n    ${toRoundedJson(item)}`) : null
+    return `  ${JSON.stringify(name)}: ${items === null ? toRoundedJson(value) : `[${items.join(',')}\n  ]`}`
   })
   return `{\n${parts.join(',\n')}\n}\n`
 }
 
-function compact(value: unknown): string {
+function toRoundedJson(value: unknown): string {
   return JSON.stringify(value, (_, each: unknown) =>
     typeof each === 'number' && !Number.isInteger(each) ? Number(each.toPrecision(SIGNIFICANT_DIGITS)) : each,
   )

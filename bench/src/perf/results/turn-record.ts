@@ -1,4 +1,4 @@
-/** The metadata of a contender's turn: its duration, and how busy the machine was otherwise. */
+/** The metadata of a turn (one contender's run in one round): its duration, CPU steal and I/O wait. */
 import type { MachineNoise } from '../host-usage/cpu-times.ts'
 import type { DurabilityClass } from '../systems/system.ts'
 
@@ -10,7 +10,7 @@ export interface TurnName {
 
 export interface TurnRecord extends TurnName {
   readonly seconds: number
-  /** Null where the system does not report it. */
+  /** CPU steal and I/O wait during the turn. Null if the operating system does not report them. */
   readonly noise: MachineNoise | null
 }
 
@@ -26,11 +26,12 @@ export interface NoiseNotes {
 }
 
 export function noiseNotes(turns: readonly TurnRecord[]): NoiseNotes {
-  const known = turns.flatMap(({ noise, ...turn }) => (noise === null ? [] : [{ ...turn, ...noise }]))
-  if (known.length === 0) return { summary: 'This system does not report CPU steal or I/O wait.', warning: null }
-  const steal = Math.max(...known.map(({ stealShare }) => stealShare))
-  const ioWait = Math.max(...known.map(({ ioWaitShare }) => ioWaitShare))
-  const disturbed = known
+  const turnsWithNoise = turns.flatMap(({ noise, ...turn }) => (noise === null ? [] : [{ ...turn, ...noise }]))
+  if (turnsWithNoise.length === 0)
+    return { summary: 'This system does not report CPU steal or I/O wait.', warning: null }
+  const steal = Math.max(...turnsWithNoise.map(({ stealShare }) => stealShare))
+  const ioWait = Math.max(...turnsWithNoise.map(({ ioWaitShare }) => ioWaitShare))
+  const disturbed = turnsWithNoise
     .filter(({ stealShare }) => stealShare > STEAL_FRACTION_MAX)
     .map((turn) => `${turn.contender} ${turn.durabilityClass} in round ${turn.round} (${percent(turn.stealShare)})`)
   return {

@@ -8,7 +8,7 @@ import { runLoad } from '../load/load-process.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { count, defineScenario, GIGABYTE } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
-import { inTurns, type Turn, type TurnSample } from './turns.ts'
+import { runInTurns, type Turn, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   /** Total size of the values, in 10^9 bytes. */
@@ -17,7 +17,7 @@ const parametersSchema = z.strictObject({
   partitionCount: count.default(1),
 })
 
-type Step = TurnSample['figures']
+type StepFigures = TurnSample['figures']
 type Load = Omit<SystemLoad, 'kind' | 'recordCount'>
 
 const STEPS = 10
@@ -27,7 +27,7 @@ const WARM_UP_BYTES = 512e6
 const PLAIN_FILE_FRACTION = 0.2
 
 export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...topic }, context) =>
-  inTurns(context, async (turn) => {
+  runInTurns(context, async (turn) => {
     const samples: TurnSample[] = []
     const load: Load = { ...topic, topic: 'append', directory: turn.directory }
     const recordsIn = (bytes: number) => Math.ceil((bytes * context.scale) / topic.valueBytes)
@@ -48,7 +48,7 @@ export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...
   }),
 )
 
-async function writeStep({ system }: Turn, load: Load, recordCount: number): Promise<Step> {
+async function writeStep({ system }: Turn, load: Load, recordCount: number): Promise<StepFigures> {
   const written = await system.load({ ...load, kind: 'produce', recordCount })
   if (written === null) return {}
   const bare = await runLoad({
@@ -62,7 +62,7 @@ async function writeStep({ system }: Turn, load: Load, recordCount: number): Pro
   return { ...loadFigures('write', written), writeTimeToBare: secondsPerByte / (bare.seconds / bare.valueBytes) }
 }
 
-function costRatios(first: Step, last: Step): Step {
-  const ratio = (name: keyof Step): number => (last[name] ?? Number.NaN) / (first[name] ?? Number.NaN)
+function costRatios(first: StepFigures, last: StepFigures): StepFigures {
+  const ratio = (name: keyof StepFigures): number => (last[name] ?? Number.NaN) / (first[name] ?? Number.NaN)
   return { appendCostRatio: ratio('writeServerCpuSecondsPerGigabyte'), appendTimeRatio: ratio('writeTimeToBare') }
 }

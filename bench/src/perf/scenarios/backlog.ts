@@ -1,15 +1,15 @@
 /**
- * The scenario `backlog`: consumers read what has accumulated, while a producer writes to another topic at a fixed
+ * The scenario `backlog`: consumers read a backlog of records, while a producer writes to another topic at a fixed
  * rate. Measures how fast they read, and the effect on the producer.
  */
 import { z } from 'zod'
 import { count, defineScenario, GIGABYTE } from './scenario.ts'
 import { loadFigures } from './throughput.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 import { measureWriterEffect } from './writer-effect.ts'
 
 const parametersSchema = z.strictObject({
-  /** Accumulated values, in 10^9 bytes. */
+  /** Total size of the values in the backlog, in 10^9 bytes. */
   gigabytes: z.number().positive(),
   valueBytes: count.default(1024),
   partitionCount: count.default(6),
@@ -21,7 +21,7 @@ const parametersSchema = z.strictObject({
 const TOPIC = 'backlog'
 
 export const backlogScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async (turn): Promise<TurnSample[]> => {
+  runInTurns(context, async (turn): Promise<TurnSample[]> => {
     const { gigabytes, valueBytes, partitionCount, ratePerSecond, measuredSeconds } = parameters
     const recordCount = Math.ceil((gigabytes * GIGABYTE * context.scale) / valueBytes)
     const load = { topic: TOPIC, partitionCount, directory: turn.directory, valueBytes, recordCount }

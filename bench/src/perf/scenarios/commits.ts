@@ -4,9 +4,10 @@
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
 import { count, defineScenario } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
+  /** The cases to measure. */
   cells: z
     .array(
       z.strictObject({
@@ -23,7 +24,7 @@ const parametersSchema = z.strictObject({
 })
 
 export const commitsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async ({ system, directory }) => {
+  runInTurns(context, async ({ system, directory }) => {
     const { cells, measuredSeconds, warmUpSeconds } = parameters
     const samples: TurnSample[] = []
     for (const [index, { name, groups, clients }] of cells.entries()) {

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient } from '@stratalog/client'
 import type { DevCluster } from 'stratalog'
 import { z } from 'zod'
-import { retried } from '../../retried.ts'
+import { withRetries } from '../../retried.ts'
 import { waitForPartitions } from '../cluster/partition-health.ts'
 import { createTopic } from '../cluster/topics.ts'
 import { type CompactedReplica, readCompactedReplica } from '../compaction/compacted-replica.ts'
@@ -18,13 +18,13 @@ import { type KeyUpdate, KeyWriter } from '../compaction/key-writer.ts'
 import { LiveReader } from '../compaction/live-reader.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
 import { count, defineScenario, MEBIBYTE, MS_PER_SECOND } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   updateCount: count,
   keyCount: count,
   valueBytes: count.default(100),
-  /** Number of kill -9, spread over the writing. */
+  /** Number of times that a broker is killed with SIGKILL, at even intervals during the writes. */
   killCount: z.int().min(0).default(0),
   segmentMebibytes: z.number().positive().default(4),
 })
@@ -32,7 +32,7 @@ const parametersSchema = z.strictObject({
 type Parameters = z.infer<typeof parametersSchema>
 
 const TOPIC = 'keyed'
-const CLEANER = { 'log.cleaner.backoff.ms': '200', 'retention.check.ms': '500' }
+const CLEANER_SETTINGS = { 'log.cleaner.backoff.ms': '200', 'retention.check.ms': '500' }
 /** Segments are also rolled by time, so that in the end all records are compacted. */
 const TOPIC_CONFIGS = {
   'cleanup.policy': 'compact',
@@ -46,14 +46,22 @@ const SETTLED_POLL_COUNT = 8
 const SETTLE_DEADLINE_MS = 120_000
 
 export const compactionScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns({ ...context, brokerSettings: { ...CLEANER, ...context.brokerSettings } }, async ({ system, directory }) => {
-    const updateCount = Math.ceil(parameters.updateCount * context.scale)
-    const run = new Run({ ...parameters, updateCount }, stratalogCluster(system), directory, context.onProgress)
-    return [{ cell: `${updateCount} updates of ${parameters.keyCount} keys`, figures: await run.run() }]
-  }),
+  runInTurns(
+    { ...context, brokerSettings: { ...CLEANER_SETTINGS, ...context.brokerSettings } },
+    async ({ system, directory }) => {
+      const updateCount = Math.ceil(parameters.updateCount * context.scale)
+      const run = new CompactionRun(
+        { ...parameters, updateCount },
+        stratalogCluster(system),
+        directory,
+        context.onProgress,
+      )
+      return [{ cell: `${updateCount} updates of ${parameters.keyCount} keys`, figures: await run.run() }]
+    },
+  ),
 )
 
-class Run {
+class CompactionRun {
   readonly #parameters: Parameters
   readonly #cluster: DevCluster
   readonly #brokerIds: readonly number[]
@@ -126,7 +134,7 @@ class Run {
   async #waitForOtherLeader(formerId: number | null): Promise<number> {
     await using client = createClient({ bootstrap: this.#bootstrap })
     // A broker that was just killed or started may respond with an error.
-    return await retried(async () => {
+    return await withRetries(async () => {
       const [topic] = await client.admin.describeTopics([TOPIC])
       const leaderId = topic?.partitions[0]?.leaderId ?? null
       if (leaderId === null || leaderId === formerId) throw new Error(`${TOPIC} has no new leader`)
@@ -140,13 +148,13 @@ class Run {
    */
   async #waitForCompaction(): Promise<number> {
     const startedMs = performance.now()
-    let [lastSizes, sameCount, changedMs] = ['', 0, startedMs]
-    while (sameCount < SETTLED_POLL_COUNT) {
+    let [lastSizes, unchangedPollCount, changedMs] = ['', 0, startedMs]
+    while (unchangedPollCount < SETTLED_POLL_COUNT) {
       if (performance.now() - startedMs > SETTLE_DEADLINE_MS) throw new Error('compaction does not come to an end')
-      const folders = await Promise.all(this.#brokerIds.map((id) => this.#sizeOf(id)))
-      const sizes = folders.join(' ')
-      sameCount = sizes === lastSizes ? sameCount + 1 : 0
-      if (sameCount === 0) changedMs = performance.now()
+      const replicaSizes = await Promise.all(this.#brokerIds.map((id) => this.#sizeOf(id)))
+      const sizes = replicaSizes.join(' ')
+      unchangedPollCount = sizes === lastSizes ? unchangedPollCount + 1 : 0
+      if (unchangedPollCount === 0) changedMs = performance.now()
       lastSizes = sizes
       await sleep(SETTLE_POLL_MS)
     }
@@ -166,37 +174,37 @@ class Run {
     return join(this.#directory, `broker-${brokerId}`, 'topics', `${TOPIC}-0`)
   }
 
-  async #verifyReplicas(last: ReadonlyMap<string, KeyUpdate>): Promise<CompactedReplica[]> {
+  async #verifyReplicas(lastUpdates: ReadonlyMap<string, KeyUpdate>): Promise<CompactedReplica[]> {
     const replicas: CompactedReplica[] = []
     for (const brokerId of this.#brokerIds) {
-      const directory = await readCompactedReplica(this.#directoryOf(brokerId))
-      const problems = [...directory.problems, ...differences(directory, last)]
-      const other = replicas[0]?.batches ?? directory.batches
+      const replica = await readCompactedReplica(this.#directoryOf(brokerId))
+      const problems = [...replica.problems, ...differences(replica, lastUpdates)]
+      const referenceBatches = replicas[0]?.batches ?? replica.batches
       // Compare only the common prefix. Any later batches are control batches from elections during the shutdown.
-      const common = Math.min(directory.batches.length, other.length)
-      const differing = directory.batches.findIndex((batch, index) => index < common && batch !== other[index])
+      const common = Math.min(replica.batches.length, referenceBatches.length)
+      const differing = replica.batches.findIndex((batch, index) => index < common && batch !== referenceBatches[index])
       if (differing !== -1) {
-        problems.push(`batch ${differing} is ${directory.batches[differing]}, elsewhere ${other[differing]}`)
+        problems.push(`batch ${differing} is ${replica.batches[differing]}, elsewhere ${referenceBatches[differing]}`)
       }
       if (problems.length > 0) throw new Error(`broker ${brokerId}: ${problems.slice(0, 5).join('; ')}`)
-      replicas.push(directory)
+      replicas.push(replica)
     }
     return replicas
   }
 }
 
 /** Describes the keys whose last record is not their last update. */
-function differences({ lastRecords }: CompactedReplica, last: ReadonlyMap<string, KeyUpdate>): string[] {
-  const sentences: string[] = []
-  for (const [key, { value, offset }] of last) {
+function differences({ lastRecords }: CompactedReplica, lastUpdates: ReadonlyMap<string, KeyUpdate>): string[] {
+  const problems: string[] = []
+  for (const [key, { value, offset }] of lastUpdates) {
     const found = lastRecords.get(key)
     // Compaction may have removed the tombstone along with all earlier records of its key.
     if (value === null && found === undefined) continue
-    if (found === undefined) sentences.push(`${key} has no record, its last is at ${offset}`)
+    if (found === undefined) problems.push(`${key} has no record, its last is at ${offset}`)
     else if (found.value !== value || (offset >= 0 && found.offset !== offset)) {
-      sentences.push(`${key} is at ${found.offset}: ${found.value}, and was last written at ${offset}: ${value}`)
+      problems.push(`${key} is at ${found.offset}: ${found.value}, and was last written at ${offset}: ${value}`)
     }
   }
-  for (const key of lastRecords.keys()) if (!last.has(key)) sentences.push(`${key} was never written`)
-  return sentences
+  for (const key of lastRecords.keys()) if (!lastUpdates.has(key)) problems.push(`${key} was never written`)
+  return problems
 }

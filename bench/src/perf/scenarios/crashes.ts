@@ -1,4 +1,4 @@
-/** Crashes of servers, and a topic that is written before, during and after them. */
+/** Helpers for scenarios that kill servers and write to a topic before, during and after the crashes. */
 import { existsSync } from 'node:fs'
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -17,26 +17,26 @@ import {
 /** Time to wait after a restart, for systems that do not report when a server has caught up. */
 const CATCH_UP_MS = 10_000
 /** How long the probe writes before the crash, so that client and servers are busy. */
-const LEAD_MS = 1000
+const BEFORE_CRASH_MS = 1000
 /** How long the probe keeps sending after the crash. It then waits for the outstanding acknowledgements. */
-const TAIL_MS = 1500
+const AFTER_CRASH_MS = 1500
 const POLL_MS = 20
 const MS_PER_SECOND = 1000
 
-export function crashable(system: RunningSystem): CrashableSystem {
+export function requireCrashable(system: RunningSystem): CrashableSystem {
   if (!isCrashable(system)) throw new RangeError('this scenario needs contenders whose servers can be killed')
   return system
 }
 
-export function partitionsOf({ partitions }: CrashableSystem): PartitionAdmin {
+export function requirePartitionAdmin({ partitions }: CrashableSystem): PartitionAdmin {
   if (partitions === undefined) throw new RangeError('this scenario needs contenders with partitions')
   return partitions
 }
 
-export class CrashedTopic {
+export class CrashTestTopic {
   readonly system: CrashableSystem
   readonly #load: Pick<SystemLoad, 'topic' | 'partitionCount' | 'directory' | 'valueBytes'>
-  #next = 0
+  #nextSequence = 0
 
   constructor(
     system: CrashableSystem,
@@ -60,22 +60,26 @@ export class CrashedTopic {
     })
   }
 
-  /** Runs a probe load, and calls `crash` while the probe is writing. Throws if the client does not support probes. */
+  /**
+   * Runs a probe load, which writes at a fixed rate and measures the outage, and calls `crash` while it is writing.
+   * Throws if the client does not support probes.
+   */
   async probe<Result>(
     ratePerSecond: number,
     crash: () => Promise<Result>,
-  ): Promise<{ readonly outage: Outage; readonly crashed: Result }> {
-    const recordCount = this.#load.partitionCount + Math.ceil((ratePerSecond * (LEAD_MS + TAIL_MS)) / MS_PER_SECOND)
-    const [result, crashed] = await this.#runDuringLoad({ kind: 'probe', recordCount, ratePerSecond }, async () => {
-      await sleep(LEAD_MS)
+  ): Promise<{ readonly outage: Outage; readonly crashResult: Result }> {
+    const recordCount =
+      this.#load.partitionCount + Math.ceil((ratePerSecond * (BEFORE_CRASH_MS + AFTER_CRASH_MS)) / MS_PER_SECOND)
+    const [result, crashResult] = await this.#runDuringLoad({ kind: 'probe', recordCount, ratePerSecond }, async () => {
+      await sleep(BEFORE_CRASH_MS)
       return await crash()
     })
     if (result?.outage === undefined) throw new Error('the probe found nothing')
-    return { outage: result.outage, crashed }
+    return { outage: result.outage, crashResult }
   }
 
   /**
-   * Runs a sweep load. Throws if the client does not support sweeps.
+   * Runs a sweep load, which writes one record to every partition, twice. Throws if the client does not support sweeps.
    *
    * @param between called when every partition has a record; returns the partitions to write first in the second pass.
    */
@@ -94,14 +98,14 @@ export class CrashedTopic {
     return result.sweep
   }
 
-  /** Reads everything back. Undefined when the client has no such load. */
+  /** Reads the topic back to count lost and repeated records. Returns undefined if the client cannot audit. */
   async audit(): Promise<Audit | undefined> {
     // Writes a final record to each partition, so that the reader can detect the end.
     await this.write(this.#load.partitionCount)
-    return (await this.system.load({ ...this.#load, kind: 'audit', recordCount: this.#next }))?.audit
+    return (await this.system.load({ ...this.#load, kind: 'audit', recordCount: this.#nextSequence }))?.audit
   }
 
-  /** Runs a load, and `action` as soon as it has written to every partition. */
+  /** Runs a load, and calls `action` as soon as the load has written to every partition. */
   async #runDuringLoad<Result>(
     load: Pick<SystemLoad, 'kind' | 'recordCount' | 'ratePerSecond' | 'orderPath'>,
     action: () => Promise<Result>,
@@ -109,23 +113,23 @@ export class CrashedTopic {
     const readyPath = join(this.#load.directory, 'load-is-ready')
     await rm(readyPath, { force: true })
     let isOver = false
-    const whole = { ...this.#load, ...load, firstRecord: this.#reserveSequences(load.recordCount), readyPath }
-    const loading = this.system.load(whole).finally(() => {
+    const fullLoad = { ...this.#load, ...load, firstRecord: this.#reserveSequences(load.recordCount), readyPath }
+    const loading = this.system.load(fullLoad).finally(() => {
       isOver = true
     })
-    const acting = async (): Promise<Result> => {
+    const runActionWhenReady = async (): Promise<Result> => {
       while (!existsSync(readyPath)) {
         if (isOver) throw new RangeError('this scenario needs clients that can write record by record')
         await sleep(POLL_MS)
       }
       return await action()
     }
-    return await Promise.all([loading, acting()])
+    return await Promise.all([loading, runActionWhenReady()])
   }
 
   #reserveSequences(recordCount: number): number {
-    const first = this.#next
-    this.#next += recordCount
+    const first = this.#nextSequence
+    this.#nextSequence += recordCount
     return first
   }
 }

@@ -14,9 +14,9 @@ import { GroupMember } from '../groups/group-member.ts'
 import { LatencyHistogram } from '../load/latency-histogram.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
 import type { RunningSystem } from '../systems/system.ts'
-import { watchIdle } from './idle-servers.ts'
+import { measureServerUsage } from './idle-servers.ts'
 import { count, defineScenario, NS_PER_MS } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   groupCount: count.default(1000),
@@ -31,7 +31,7 @@ const parametersSchema = z.strictObject({
 type Figures = TurnSample['figures']
 
 const TOPIC = 'grouped'
-const SECOND_MS = 1000
+const MS_PER_SECOND = 1000
 /** Number of concurrent joins, and of concurrent offset checks. */
 const CONCURRENCY = 64
 
@@ -39,7 +39,7 @@ const CONCURRENCY = 64
 const SETTINGS = { 'offsets.topic.partitions': '1' }
 
 export const groupsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns({ ...context, brokerSettings: { ...SETTINGS, ...context.brokerSettings } }, async ({ system }) => {
+  runInTurns({ ...context, brokerSettings: { ...SETTINGS, ...context.brokerSettings } }, async ({ system }) => {
     const { partitionCount, memberCount, committerCount } = parameters
     const groupCount = Math.ceil(parameters.groupCount * context.scale)
     const seconds = parameters.measuredSeconds * context.scale
@@ -52,11 +52,11 @@ export const groupsScenario = defineScenario(parametersSchema, (parameters, cont
     try {
       const joined = { joinSeconds: await joinAll(members, partitionCount / memberCount) }
       context.onProgress(`  ${members.length} members joined`)
-      const quiet = await watchHeartbeats(system, members, seconds)
+      const heartbeatFigures = await watchHeartbeats(system, members, seconds)
       context.onProgress('  commits')
       const commits = await measureCommits(system, members, committerCount, seconds)
       const samples: TurnSample[] = [
-        { cell: `${members.length} members`, figures: { ...joined, ...quiet } },
+        { cell: `${members.length} members`, figures: { ...joined, ...heartbeatFigures } },
         { cell: 'commits', figures: commits },
       ]
       if (cluster.brokers.length === 1) return samples
@@ -68,12 +68,12 @@ export const groupsScenario = defineScenario(parametersSchema, (parameters, cont
   }),
 )
 
-async function joinAll(members: readonly GroupMember[], partitionsEach: number): Promise<number> {
+async function joinAll(members: readonly GroupMember[], partitionsPerMember: number): Promise<number> {
   const startedAtMs = performance.now()
   await forEachConcurrently(members, (member) => member.join())
   // The first members of a group release partitions for later ones.
-  while (members.some((member) => !member.isSettled(partitionsEach))) await sleep(100)
-  return (performance.now() - startedAtMs) / SECOND_MS
+  while (members.some((member) => !member.hasPartitionCount(partitionsPerMember))) await sleep(100)
+  return (performance.now() - startedAtMs) / MS_PER_SECOND
 }
 
 async function watchHeartbeats(
@@ -81,11 +81,11 @@ async function watchHeartbeats(
   members: readonly GroupMember[],
   seconds: number,
 ): Promise<Figures> {
-  const beats = (): number => members.reduce((sum, { heartbeatCount }) => sum + heartbeatCount, 0)
-  const before = beats()
-  const { serverCores, idleRssMebibytes } = await watchIdle(system, seconds)
+  const totalHeartbeats = (): number => members.reduce((sum, { heartbeatCount }) => sum + heartbeatCount, 0)
+  const before = totalHeartbeats()
+  const { serverCores, idleRssMebibytes } = await measureServerUsage(system, seconds)
   return {
-    operationsPerSecond: (beats() - before) / seconds,
+    operationsPerSecond: (totalHeartbeats() - before) / seconds,
     serverCores: serverCores!,
     idleRssMebibytes: idleRssMebibytes!,
   }
@@ -99,7 +99,7 @@ async function measureCommits(
 ): Promise<Figures> {
   const histogram = new LatencyHistogram()
   let next = 0
-  const endAtMs = performance.now() + seconds * SECOND_MS
+  const endAtMs = performance.now() + seconds * MS_PER_SECOND
   const committer = async (): Promise<void> => {
     while (performance.now() < endAtMs) {
       const member = members[next++ % members.length]!
@@ -109,7 +109,7 @@ async function measureCommits(
     }
   }
   const committing = Array.from({ length: committerCount }, committer)
-  const [{ serverCores }] = await Promise.all([watchIdle(system, seconds), ...committing])
+  const [{ serverCores }] = await Promise.all([measureServerUsage(system, seconds), ...committing])
   const { count: commitCount, p50, p99 } = histogram.summary()
   return {
     operationsPerSecond: commitCount / seconds,
@@ -138,7 +138,7 @@ async function measureFailover(
     const { offsets } = await client.call(GroupsService.fetchOffsets, { groupId })
     const found = new Map(offsets.map(({ partition, offset }) => [partition!, offset!]))
     const groupMembers = members.filter((member) => member.groupId === groupId)
-    for (const [partition, offset] of groupMembers.flatMap(({ acknowledged }) => [...acknowledged])) {
+    for (const [partition, offset] of groupMembers.flatMap(({ acknowledgedOffsets }) => [...acknowledgedOffsets])) {
       if ((found.get(partition) ?? -1) < offset) throw new Error(`${groupId} has lost offset ${offset} of ${partition}`)
     }
   })

@@ -12,7 +12,7 @@ export function memoryMebibytes(system: RunningSystem): number {
 }
 
 /** Measures cores, memory, and frames per second between servers. */
-export async function watchIdle(system: RunningSystem, seconds: number): Promise<TurnSample['figures']> {
+export async function measureServerUsage(system: RunningSystem, seconds: number): Promise<TurnSample['figures']> {
   const pids = Object.values(system.pids())
   const read = async () => ({
     atMs: performance.now(),

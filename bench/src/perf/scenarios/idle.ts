@@ -4,12 +4,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
-import { watchIdle } from './idle-servers.ts'
+import { measureServerUsage } from './idle-servers.ts'
 import { defineScenario, MS_PER_SECOND } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  /** Total numbers of partitions, one after another; each step adds a topic with the difference. */
+  /** The total number of partitions at each step. Each step creates a topic with the additional partitions. */
   partitionCounts: z.array(z.int().min(1)).min(1),
   /** Idle time before the measurement. */
   settleSeconds: z.number().min(0).default(20),
@@ -20,11 +20,11 @@ const VALUE_BYTES = 100
 const RECORDS_PER_PARTITION = 3
 
 export const idleScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async ({ system, directory }) => {
+  runInTurns(context, async ({ system, directory }) => {
     const samples: TurnSample[] = []
     let total = 0
-    for (const wanted of parameters.partitionCounts) {
-      const partitionCount = Math.max(1, Math.round(wanted * context.scale) - total)
+    for (const targetCount of parameters.partitionCounts) {
+      const partitionCount = Math.max(1, Math.round(targetCount * context.scale) - total)
       total += partitionCount
       const topic = `idle-${total}`
       const startedAtMs = performance.now()
@@ -32,8 +32,8 @@ export const idleScenario = defineScenario(parametersSchema, (parameters, contex
       const createSeconds = (performance.now() - startedAtMs) / MS_PER_SECOND
       context.onProgress(`  ${total} partitions, created in ${createSeconds.toFixed(1)} s`)
       await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
-      const idle = await watchIdle(system, parameters.measuredSeconds * context.scale)
-      samples.push({ cell: `${wanted} partitions`, figures: { createSeconds, ...idle } })
+      const idle = await measureServerUsage(system, parameters.measuredSeconds * context.scale)
+      samples.push({ cell: `${targetCount} partitions`, figures: { createSeconds, ...idle } })
       const recordCount = partitionCount * RECORDS_PER_PARTITION
       const load = { topic, partitionCount, directory, valueBytes: VALUE_BYTES, recordCount }
       await system.load({ ...load, kind: 'produce' })

@@ -9,14 +9,14 @@ import type { LoadResult } from '../load/job.ts'
 import { STAMPED_VALUE_BYTES_MIN } from '../load/payload.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { batchingSchema } from '../workload/batching-schema.ts'
-import { crashable } from './crashes.ts'
-import { serverSecondsOf } from './load-figures.ts'
+import { requireCrashable } from './crashes.ts'
+import { totalServerCpuSeconds } from './load-figures.ts'
 import { defineScenario } from './scenario.ts'
 import { withSlowFollower } from './slow-follower.ts'
-import { inTurns, type TurnSample } from './turns.ts'
-import { type WrittenAndRead, writeAndRead } from './write-and-read.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
+import { type WriteAndReadResults, writeAndRead } from './write-and-read.ts'
 
-const cellSchema = z.strictObject({
+const caseSchema = z.strictObject({
   /** Such as `1 KiB, 2,000/s`. */
   name: z.string().min(1),
   valueBytes: z.int().min(STAMPED_VALUE_BYTES_MIN),
@@ -33,13 +33,14 @@ const parametersSchema = z.strictObject({
    * paused server leads no partition.
    */
   slowFollower: z.strictObject({ stoppedMs: z.number().positive(), runningMs: z.number().positive() }).optional(),
-  cells: z.array(cellSchema).min(1),
+  /** The cases to measure. */
+  cells: z.array(caseSchema).min(1),
 })
 
 type Figures = TurnSample['figures']
 
 export const latencyScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async ({ system, directory }) => {
+  runInTurns(context, async ({ system, directory }) => {
     const samples: TurnSample[] = []
     for (const [index, { name, ratePerSecond, ...cell }] of parameters.cells.entries()) {
       context.onProgress(`  ${name}`)
@@ -51,11 +52,11 @@ export const latencyScenario = defineScenario(parametersSchema, (parameters, con
       await system.createTopic({ name: load.topic, partitionCount: load.partitionCount })
       const measure = () => writeAndRead(system, ...pacedLoads(load))
       const { slowFollower } = parameters
-      const found =
+      const results =
         slowFollower === undefined
           ? await measure()
-          : await withSlowFollower(crashable(system), load.topic, slowFollower, measure)
-      samples.push({ cell: name, figures: latencyFigures(found) })
+          : await withSlowFollower(requireCrashable(system), load.topic, slowFollower, measure)
+      samples.push({ cell: name, figures: latencyFigures(results) })
     }
     return samples
   }),
@@ -69,11 +70,11 @@ function pacedLoads(load: Omit<SystemLoad, 'kind'>): [SystemLoad, SystemLoad] {
 }
 
 /** Write and end-to-end latency percentiles, and the cores that servers and clients used. */
-export function latencyFigures({ written, read }: WrittenAndRead): Figures {
+export function latencyFigures({ written, read }: WriteAndReadResults): Figures {
   if (written === null) return {}
   const { produce, sendDelay } = written.latencies
   const endToEnd = read?.latencies['endToEnd']
-  const serverSeconds = serverSecondsOf(written)
+  const serverSeconds = totalServerCpuSeconds(written)
   return {
     ...(produce && {
       produceP50Microseconds: produce.p50,

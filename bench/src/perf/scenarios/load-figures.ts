@@ -2,7 +2,7 @@
 import type { LoadResult } from '../load/job.ts'
 import { MILLION } from './scenario.ts'
 
-export function serverSecondsOf({ serverCpuSeconds }: Pick<LoadResult, 'serverCpuSeconds'>): number {
+export function totalServerCpuSeconds({ serverCpuSeconds }: Pick<LoadResult, 'serverCpuSeconds'>): number {
   return Object.values(serverCpuSeconds).reduce((sum, each) => sum + each, 0)
 }
 
@@ -15,7 +15,7 @@ export interface RequestFigures {
 }
 
 /**
- * Figures of a load that counts requests as its records.
+ * Returns the rate, latency and CPU cost of requests, for a load whose `records` field counts requests.
  *
  * @param latency name of the latency to report
  */
@@ -26,7 +26,7 @@ export function requestFigures(load: LoadResult, latency: string): RequestFigure
     perSecond: records / seconds,
     p50,
     p99,
-    serverCpuMicroseconds: (serverSecondsOf(load) * MILLION) / records,
+    serverCpuMicroseconds: (totalServerCpuSeconds(load) * MILLION) / records,
     clientCpuMicroseconds: (cpuSeconds * MILLION) / records,
   }
 }

@@ -7,10 +7,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { nowNs } from '../load/pacer.ts'
-import { CrashedTopic, crashable, partitionsOf } from './crashes.ts'
-import { watchIdle } from './idle-servers.ts'
+import { CrashTestTopic, requireCrashable, requirePartitionAdmin } from './crashes.ts'
+import { measureServerUsage } from './idle-servers.ts'
 import { count, defineScenario, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   partitionCount: count,
@@ -26,49 +26,49 @@ const USED_COUNT = 100
 const USED_RECORDS_PER_SECOND = 2000
 
 export const partitionsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
-    const system = crashable(running)
-    const partitions = partitionsOf(system)
+  runInTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
+    const system = requireCrashable(running)
+    const partitions = requirePartitionAdmin(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))
-    const idle = async (): Promise<TurnSample['figures']> => {
+    const measureIdleUsage = async (): Promise<TurnSample['figures']> => {
       await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
-      return await watchIdle(system, parameters.measuredSeconds * context.scale)
+      return await measureServerUsage(system, parameters.measuredSeconds * context.scale)
     }
-    const timed = async (what: string, work: () => Promise<void>): Promise<number> => {
+    const timed = async (description: string, work: () => Promise<void>): Promise<number> => {
       const startedMs = performance.now()
       await work()
       const tookMs = performance.now() - startedMs
-      context.onProgress(`  ${partitionCount} partitions ${what} after ${Math.round(tookMs)} ms`)
+      context.onProgress(`  ${partitionCount} partitions ${description} after ${Math.round(tookMs)} ms`)
       return tookMs
     }
-    const empty = await idle()
+    const usageWithoutTopic = await measureIdleUsage()
     const createMs = await timed('made', () => system.createTopic({ name: TOPIC, partitionCount }))
-    const full = await idle()
+    const usageWithTopic = await measureIdleUsage()
 
     const usedCount = Math.min(USED_COUNT, partitionCount)
-    const used = new CrashedTopic(system, {
+    const activeTopic = new CrashTestTopic(system, {
       topic: TOPIC,
       partitionCount: usedCount,
       directory,
       valueBytes: VALUE_BYTES,
     })
-    await used.write(usedCount)
-    /** @returns ms from the timestamp returned by `lose` until every partition in use has acknowledged a write */
-    const untilWritten = async (what: string, lose: () => Promise<number>): Promise<number> => {
-      const { outage, crashed: atNs } = await used.probe(USED_RECORDS_PER_SECOND, lose)
+    await activeTopic.write(usedCount)
+    /** @returns ms from the timestamp returned by `crash` until every partition in use has acknowledged a write */
+    const measureRecoveryMs = async (description: string, crash: () => Promise<number>): Promise<number> => {
+      const { outage, crashResult: atNs } = await activeTopic.probe(USED_RECORDS_PER_SECOND, crash)
       const tookMs = (outage.endedAtNs - atNs) / NS_PER_MS
-      context.onProgress(`  ${usedCount} partitions in use written ${Math.round(tookMs)} ms after ${what}`)
+      context.onProgress(`  ${usedCount} partitions in use written ${Math.round(tookMs)} ms after ${description}`)
       return tookMs
     }
-    const lost = await system.leaderOf(TOPIC)
-    const takeOverMilliseconds = await untilWritten('the loss of a server', async () => {
+    const killedServer = await system.leaderOf(TOPIC)
+    const takeOverMilliseconds = await measureRecoveryMs('the loss of a server', async () => {
       const atNs = nowNs()
-      await system.kill(lost)
+      await system.kill(killedServer)
       return atNs
     })
-    await system.restart(lost)
+    await system.restart(killedServer)
     await system.untilReplicated?.(TOPIC)
-    const restartMilliseconds = await untilWritten('the start of all servers', async () => {
+    const restartMilliseconds = await measureRecoveryMs('the start of all servers', async () => {
       const processes = Object.keys(system.pids())
       await Promise.all(processes.map((process) => system.kill(process)))
       const atNs = nowNs()
@@ -76,15 +76,15 @@ export const partitionsScenario = defineScenario(parametersSchema, (parameters, 
       return atNs
     })
 
-    const audit = await used.audit()
+    const audit = await activeTopic.audit()
     if (audit && audit.lostCount > 0) throw new Error(`${audit.lostCount} records are lost`)
     const deleteMs = await timed('deleted', () => partitions.deleteTopic(TOPIC))
     return [
-      { cell: 'none', figures: empty },
+      { cell: 'none', figures: usageWithoutTopic },
       {
         cell: `${parameters.partitionCount.toLocaleString('en')} partitions`,
         figures: {
-          ...full,
+          ...usageWithTopic,
           takeOverMilliseconds,
           restartMilliseconds,
           createSeconds: createMs / MS_PER_SECOND,

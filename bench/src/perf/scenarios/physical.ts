@@ -6,7 +6,7 @@ import type { Probe } from '../physical/probe.ts'
 import { socketProbe } from '../physical/socket-probe.ts'
 import { syncProbe } from '../physical/sync-probe.ts'
 import { defineScenario } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const PROBES = { sync: syncProbe, groupCommit: groupCommitProbe, socket: socketProbe, memory: memoryProbe } as const
 
@@ -16,7 +16,7 @@ const parametersSchema = z.strictObject({
 
 /** The only contender is `bare`: the benchmark's own process. */
 export const physicalScenario = defineScenario(parametersSchema, ({ probes }, context) =>
-  inTurns(context, async ({ directory }) => {
+  runInTurns(context, async ({ directory }) => {
     const samples: TurnSample[] = []
     for (const name of probes) {
       context.onProgress(`  ${name}`)

@@ -5,17 +5,18 @@
 import { z } from 'zod'
 import type { LoadResult } from '../load/job.ts'
 import { isQueueName } from '../work-queues/known-queues.ts'
-import { serverSecondsOf } from './load-figures.ts'
+import { totalServerCpuSeconds } from './load-figures.ts'
 import { count, defineScenario, MILLION } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
+  /** The cases to measure. */
   cells: z.array(z.strictObject({ name: z.string().min(1), valueBytes: count })).min(1),
   /** Concurrent calls, or jobs in flight. */
   lanes: count,
-  /** Time limit for each of the three parts. */
+  /** Time limit for each of the three phases: putting jobs, taking them, and delivering them to a handler. */
   secondsMax: z.number().positive(),
-  /** Unmeasured warm-up before each of the three parts, in the same process. */
+  /** Unmeasured warm-up before each phase, in the same process. */
   warmUpSeconds: z.number().positive(),
   /** The initial backlog, limited to the jobs that can be put in `secondsMax`. */
   backlog: z.strictObject({ jobs: count, secondsMax: z.number().positive(), lanes: count }),
@@ -29,7 +30,7 @@ const JOBS_MAX = 10_000_000
 const TAKEN_FRACTION = 0.3
 
 export const queuesScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async ({ contender, system, directory }) => {
+  runInTurns(context, async ({ contender, system, directory }) => {
     const { cells, lanes, secondsMax, warmUpSeconds, backlog } = parameters
     const client = isQueueName(contender.client) ? contender.client : null
     const samples: TurnSample[] = []
@@ -39,30 +40,30 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
       await system.createTopic({ name: topic, partitionCount: 1 })
       const common = { topic, partitionCount: 1, directory, valueBytes }
       const measured = { secondsMax: secondsMax * context.scale, workQueue: { name: client, lanes, warmUpSeconds } }
-      const gathered = await system.load({
+      const backlogResult = await system.load({
         ...common,
         kind: 'queue-put',
         recordCount: Math.ceil(backlog.jobs * context.scale),
         secondsMax: backlog.secondsMax,
         workQueue: { name: client, lanes: backlog.lanes, warmUpSeconds: 0 },
       })
-      const gatheredCount = gathered?.writtenCount ?? 0
+      const backlogCount = backlogResult?.writtenCount ?? 0
       const put = await system.load({
         ...common,
         ...measured,
         kind: 'queue-put',
         recordCount: JOBS_MAX,
-        firstRecord: gatheredCount,
+        firstRecord: backlogCount,
       })
-      const putCount = gatheredCount + (put?.writtenCount ?? 0)
+      const putCount = backlogCount + (put?.writtenCount ?? 0)
       const takenMax = Math.floor(putCount * TAKEN_FRACTION)
       const taken = await system.load({ ...common, ...measured, kind: 'queue-take', recordCount: takenMax })
-      const leftCount = putCount - (taken?.writtenCount ?? 0)
+      const remainingCount = putCount - (taken?.writtenCount ?? 0)
       const worked = await system.load({
         ...common,
         ...measured,
         kind: 'queue-work',
-        recordCount: Math.floor(leftCount / 2),
+        recordCount: Math.floor(remainingCount / 2),
       })
       const figures = {
         jobsPutPerSecond: perSecond(put),
@@ -85,6 +86,6 @@ function perSecond(load: LoadResult | null): number {
 /** CPU time of client and servers per job. */
 function cpuMicroseconds(load: LoadResult | null): number {
   if (load === null) return 0
-  const servers = serverSecondsOf(load)
+  const servers = totalServerCpuSeconds(load)
   return ((load.cpuSeconds + servers) * MILLION) / load.records
 }

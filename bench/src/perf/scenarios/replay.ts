@@ -13,18 +13,18 @@ import { decodeBare } from '../replay/bare-decoder.ts'
 import { ReplayedTopic } from '../replay/replayed-topic.ts'
 import { stratalogCluster } from '../systems/stratalog-system.ts'
 import { count, defineScenario, MEBIBYTE, MEGABYTE, MILLION, type ScenarioContext } from './scenario.ts'
-import { inTurns, type Turn, type TurnSample } from './turns.ts'
+import { runInTurns, type Turn, type TurnSample } from './turns.ts'
 import { measureWriterEffect } from './writer-effect.ts'
 
 const parametersSchema = z.strictObject({
   valueBytes: count.default(100),
   partitionCount: count.default(4),
-  /** Values written, in MiB. */
+  /** Total size of the values to write, in MiB. */
   mebibytes: z.number().positive(),
   /** Whether the files are dropped from the page cache before each reading. */
   isCold: z.boolean().default(false),
   threads: z.array(count).default([1, 2]),
-  /** Formats of files to write, with one thread. */
+  /** The file formats to export to, each with one thread. */
   formats: z.array(z.enum(['ndjson', 'csv', 'parquet', 'arrow'])).default([]),
   /** A writer whose latency is measured during a replay. */
   writer: z.strictObject({ ratePerSecond: z.number().positive(), seconds: z.number().positive() }).optional(),
@@ -40,7 +40,7 @@ const COUNT_SINK: ReplaySink = {
 }
 
 export const replayScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async (turn) => {
+  runInTurns(context, async (turn) => {
     const { system, directory } = turn
     const { valueBytes, partitionCount } = parameters
     const { bootstrap, brokers } = stratalogCluster(system)
@@ -50,21 +50,21 @@ export const replayScenario = defineScenario(parametersSchema, (parameters, cont
     await system.load({ kind: 'produce', topic: TOPIC, partitionCount, directory, valueBytes, recordCount })
     const { dataDir } = brokers[0]!
     const topic = new ReplayedTopic({ bootstrap, dataDir, topic: TOPIC, partitionCount, recordCount })
-    await topic.waitForMarks()
-    const samples = await readings(topic, recordCount, parameters, { context, directory })
+    await topic.waitUntilVisibleOnDisk()
+    const samples = await measureReadMethods(topic, recordCount, parameters, { context, directory })
     return [...samples, ...(await writerDuringReplay(turn, topic, parameters, context))]
   }),
 )
 
-async function readings(
+async function measureReadMethods(
   topic: ReplayedTopic,
   recordCount: number,
   { threads, formats, isCold }: Parameters,
   { context, directory }: { readonly context: ScenarioContext; readonly directory: string },
 ): Promise<TurnSample[]> {
-  const ways: [string, () => unknown][] = [
+  const readMethods: [string, () => unknown][] = [
     ['cat', () => topic.cat()],
-    ['bare decoder', () => decodeBare(topic.paths)],
+    ['bare decoder', () => decodeBare(topic.segmentPaths)],
     ...threads.map((n): [string, () => unknown] => [`files x${n}`, () => topic.replay('files', COUNT_SINK, n)]),
     ...threads.map((n): [string, () => unknown] => [`cluster x${n}`, () => topic.replay('cluster', COUNT_SINK, n)]),
     ...formats.map((format): [string, () => unknown] => {
@@ -73,21 +73,21 @@ async function readings(
       return [`files x1 to ${format}`, () => topic.replay('files', sink, 1)]
     }),
   ]
-  const fileBytes = topic.paths.reduce((sum, path) => sum + statSync(path).size, 0)
+  const fileBytes = topic.segmentPaths.reduce((sum, path) => sum + statSync(path).size, 0)
   const samples: TurnSample[] = []
-  for (const [cell, read] of ways) {
+  for (const [cell, read] of readMethods) {
     context.onProgress(`  ${cell}`)
     if (isCold) await topic.dropFromCache()
     const meter = new Meter()
     await read()
     const { seconds, cpuSeconds } = meter.read()
     const readMegabytesPerSecond = fileBytes / MEGABYTE / seconds
-    // `cat` is another process, and does not count records.
-    const ofRecords = {
+    // These figures are omitted for `cat`, which runs in another process and does not count records.
+    const recordFigures = {
       readRecordsPerSecond: recordCount / seconds,
       readCpuSecondsPerMillion: cpuSeconds / (recordCount / MILLION),
     }
-    samples.push({ cell, figures: { readMegabytesPerSecond, ...(cell === 'cat' ? {} : ofRecords) } })
+    samples.push({ cell, figures: { readMegabytesPerSecond, ...(cell === 'cat' ? {} : recordFigures) } })
   }
   return samples
 }

@@ -1,9 +1,13 @@
-/** A scenario: parameters from workload files, and a run that turns them into samples. */
+/**
+ * A scenario is a benchmark procedure. It takes its parameters from a workload file and returns samples. It runs in
+ * turns: a turn is the run of one contender (a system under test) in one round.
+ */
 import { type ZodType, z } from 'zod'
 import type { Sample } from '../results/samples.ts'
 import type { TurnName, TurnRecord } from '../results/turn-record.ts'
 import type { Contender } from '../systems/contender.ts'
 
+/** The schema of a positive integer parameter. */
 export const count = z.int().min(1)
 export const MS_PER_SECOND = 1000
 export const GIGABYTE = 1e9
@@ -20,7 +24,7 @@ export interface ScenarioContext {
   readonly scale: number
   /** Directory for data, on the disk under test. */
   readonly outDirectory: string
-  /** Settings of docs/config.md for Stratalog's brokers. */
+  /** Settings for Stratalog's brokers; see docs/config.md. */
   readonly brokerSettings: Readonly<Record<string, string>>
   readonly nodeFlags: readonly string[]
   readonly onTurnStart: (turn: TurnName) => void

@@ -1,10 +1,11 @@
 /**
- * A slow follower: stopped and resumed in turn (SIGSTOP, SIGCONT), so that it responds late but stays in the cluster.
+ * Slows a follower by alternately pausing and resuming it (SIGSTOP, SIGCONT). It responds late but stays in the
+ * cluster.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CrashableSystem } from '../systems/system.ts'
 
-export interface Stutter {
+export interface PauseCycle {
   readonly stoppedMs: number
   readonly runningMs: number
 }
@@ -13,16 +14,16 @@ export interface Stutter {
 export async function withSlowFollower<Result>(
   system: CrashableSystem,
   topic: string,
-  { stoppedMs, runningMs }: Stutter,
+  { stoppedMs, runningMs }: PauseCycle,
   work: () => Promise<Result>,
 ): Promise<Result> {
   const leader = await system.leaderOf(topic)
   const follower = Object.entries(system.pids()).find(([name]) => name !== leader)
   if (follower === undefined) throw new RangeError('a slow follower needs contenders with several copies')
   const [, pid] = follower
-  const over = new AbortController()
-  const stuttering = (async () => {
-    while (!over.signal.aborted) {
+  const workFinished = new AbortController()
+  const pauseLoop = (async () => {
+    while (!workFinished.signal.aborted) {
       process.kill(pid, 'SIGSTOP')
       await sleep(stoppedMs)
       process.kill(pid, 'SIGCONT')
@@ -32,7 +33,7 @@ export async function withSlowFollower<Result>(
   try {
     return await work()
   } finally {
-    over.abort()
-    await stuttering
+    workFinished.abort()
+    await pauseLoop
   }
 }

@@ -8,7 +8,7 @@ import { percentile } from '../results/statistics.ts'
 import { memoryMebibytes } from './idle-servers.ts'
 import { latencyFigures } from './latency.ts'
 import { count, defineScenario } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   minutes: z.number().positive(),
@@ -29,7 +29,7 @@ interface Slice extends Figures {
 }
 
 export const soakScenario = defineScenario(parametersSchema, ({ minutes, ...parameters }, context) =>
-  inTurns(context, async ({ system, directory }) => {
+  runInTurns(context, async ({ system, directory }) => {
     const { partitionCount, ratePerSecond } = parameters
     const seconds = minutes * SECONDS_PER_SLICE * context.scale
     const sliceCount = Math.max(SLICES_MIN, Math.round(seconds / SECONDS_PER_SLICE))

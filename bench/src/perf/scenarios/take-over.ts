@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import { firstLeader } from '../../first-leader.ts'
 import { nowNs } from '../load/pacer.ts'
-import { CrashedTopic, crashable, partitionsOf } from './crashes.ts'
+import { CrashTestTopic, requireCrashable, requirePartitionAdmin } from './crashes.ts'
 import { count, defineScenario, MS_PER_SECOND, NS_PER_MS } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   partitionCount: count,
@@ -21,12 +21,12 @@ const TOPIC = 'many'
 const VALUE_BYTES = 100
 
 export const takeOverScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
-    const system = crashable(running)
-    const partitions = partitionsOf(system)
+  runInTurns(context, async ({ system: running, directory }): Promise<TurnSample[]> => {
+    const system = requireCrashable(running)
+    const partitions = requirePartitionAdmin(system)
     const partitionCount = Math.max(1, Math.round(parameters.partitionCount * context.scale))
     await system.createTopic({ name: TOPIC, partitionCount })
-    const topic = new CrashedTopic(system, { topic: TOPIC, partitionCount, directory, valueBytes: VALUE_BYTES })
+    const topic = new CrashTestTopic(system, { topic: TOPIC, partitionCount, directory, valueBytes: VALUE_BYTES })
     const measure = async (cell: string, fault: (server: string) => Promise<void>) => {
       let atNs = 0
       const { firstPassSeconds, namedAtNs, allAtNs } = await topic.sweep(async () => {
@@ -35,12 +35,12 @@ export const takeOverScenario = defineScenario(parametersSchema, (parameters, co
           leaders = await partitions.leadersOf(TOPIC)
           return leaders
         })
-        const led = leaders.flatMap((leader, partition) => (leader === server ? [partition] : []))
+        const ledPartitions = leaders.flatMap((leader, partition) => (leader === server ? [partition] : []))
         await sleep(parameters.settleSeconds * context.scale * MS_PER_SECOND)
-        context.onProgress(`  ${cell}: ${server} leads ${led.length} of ${partitionCount} partitions`)
+        context.onProgress(`  ${cell}: ${server} leads ${ledPartitions.length} of ${partitionCount} partitions`)
         atNs = nowNs()
         await fault(server)
-        return led
+        return ledPartitions
       })
       const figures = {
         ledWrittenMilliseconds: (namedAtNs - atNs) / NS_PER_MS,
@@ -48,12 +48,12 @@ export const takeOverScenario = defineScenario(parametersSchema, (parameters, co
       }
       return { cell, figures, firstPassSeconds }
     }
-    const calm = await measure('no fault', async () => {})
+    const baseline = await measure('no fault', async () => {})
     const killed = await measure('kill -9', (server) => system.kill(server))
     const audit = await topic.audit()
     if (audit && audit.lostCount > 0) throw new Error(`${audit.lostCount} records are lost`)
     return [
-      { cell: calm.cell, figures: { ...calm.figures, firstRecordsSeconds: calm.firstPassSeconds } },
+      { cell: baseline.cell, figures: { ...baseline.figures, firstRecordsSeconds: baseline.firstPassSeconds } },
       { cell: killed.cell, figures: killed.figures },
     ]
   }),

@@ -6,11 +6,11 @@ import { z } from 'zod'
 import type { LoadResult } from '../load/job.ts'
 import type { SystemLoad } from '../systems/system.ts'
 import { batchingSchema } from '../workload/batching-schema.ts'
-import { serverSecondsOf } from './load-figures.ts'
+import { totalServerCpuSeconds } from './load-figures.ts'
 import { count, defineScenario, GIGABYTE, MEBIBYTE, MEGABYTE, MILLION } from './scenario.ts'
-import { inTurns, type Turn, type TurnSample } from './turns.ts'
+import { runInTurns, type Turn, type TurnSample } from './turns.ts'
 
-const cellSchema = z.strictObject({
+const caseSchema = z.strictObject({
   /** Such as `1 KiB`. */
   name: z.string().min(1),
   valueBytes: count,
@@ -27,7 +27,8 @@ const cellSchema = z.strictObject({
   /** Total size of the values written during the warm-up, over the same connections. */
   warmUpMebibytes: z.number().min(0).default(64),
   /**
-   * Unmeasured reads of the whole topic before the measured one. A newly started JVM reads far below its later rate.
+   * Number of warm-up passes over the whole topic before the measured pass. A newly started JVM needs them, because it
+   * reads far more slowly at first.
    */
   uncountedReadings: z.int().min(0).default(0),
   /**
@@ -37,26 +38,26 @@ const cellSchema = z.strictObject({
   secondsMax: z.number().positive().default(60),
 })
 
-const parametersSchema = z.strictObject({ batching: batchingSchema, cells: z.array(cellSchema).min(1) })
+const parametersSchema = z.strictObject({ batching: batchingSchema, cells: z.array(caseSchema).min(1) })
 
-type Cell = z.infer<typeof cellSchema>
+type BenchmarkCase = z.infer<typeof caseSchema>
 
 export const throughputScenario = defineScenario(parametersSchema, ({ cells, batching }, context) =>
-  inTurns(context, async (turn) => {
+  runInTurns(context, async (turn) => {
     const samples: TurnSample[] = []
     for (const [index, cell] of cells.entries()) {
       context.onProgress(`  ${cell.name}`)
       const load = { ...loadOf(cell, context.scale), topic: `cell-${index}`, batching }
-      samples.push({ cell: cell.name, figures: await measureCell(turn, load) })
+      samples.push({ cell: cell.name, figures: await measureCase(turn, load) })
     }
     return samples
   }),
 )
 
 type Figures = TurnSample['figures']
-type CellLoad = Omit<SystemLoad, 'kind' | 'directory'>
+type CaseLoad = Omit<SystemLoad, 'kind' | 'directory'>
 
-function loadOf(cell: Cell, scale: number): Omit<CellLoad, 'topic'> {
+function loadOf(cell: BenchmarkCase, scale: number): Omit<CaseLoad, 'topic'> {
   const { valueBytes, valueKind, partitionCount, writerCount, keyCount, placement, secondsMax, uncountedReadings } =
     cell
   const recordsOf = (mebibytes: number) => Math.ceil((mebibytes * scale * MEBIBYTE) / valueBytes)
@@ -76,7 +77,7 @@ function loadOf(cell: Cell, scale: number): Omit<CellLoad, 'topic'> {
   }
 }
 
-async function measureCell({ system, directory }: Turn, load: CellLoad): Promise<Figures> {
+async function measureCase({ system, directory }: Turn, load: CaseLoad): Promise<Figures> {
   await system.createTopic({ name: load.topic, partitionCount: load.partitionCount })
   const written = await system.load({ ...load, kind: 'produce', directory })
   const recordCount = written?.writtenCount ?? load.recordCount
@@ -88,7 +89,7 @@ async function measureCell({ system, directory }: Turn, load: CellLoad): Promise
 export function loadFigures(work: 'write' | 'read', result: LoadResult | null): Figures {
   if (result === null) return {}
   const { records, valueBytes, seconds, cpuSeconds } = result
-  const serverSeconds = serverSecondsOf(result)
+  const serverSeconds = totalServerCpuSeconds(result)
   const gigabytes = valueBytes / GIGABYTE
   return {
     [`${work}RecordsPerSecond`]: records / seconds,

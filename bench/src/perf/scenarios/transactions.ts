@@ -2,9 +2,10 @@
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
 import { count, defineScenario } from './scenario.ts'
-import { inTurns, type TurnSample } from './turns.ts'
+import { runInTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
+  /** The cases to measure. */
   cells: z.array(z.strictObject({ name: z.string().min(1), producers: count })).min(1),
   /** Records per transaction, spread round robin over the partitions. */
   recordsEach: count.default(100),
@@ -16,7 +17,7 @@ const parametersSchema = z.strictObject({
 })
 
 export const transactionsScenario = defineScenario(parametersSchema, (parameters, context) =>
-  inTurns(context, async ({ system, directory }) => {
+  runInTurns(context, async ({ system, directory }) => {
     const { cells, recordsEach, partitionCount, valueBytes, measuredSeconds, warmUpSeconds } = parameters
     const samples: TurnSample[] = []
     for (const [index, { name, producers }] of cells.entries()) {

@@ -12,7 +12,7 @@ import type { Contender } from '../systems/contender.ts'
 import { isReplicated, type RunningSystem } from '../systems/system.ts'
 import { MS_PER_SECOND, type ScenarioContext } from './scenario.ts'
 
-/** Brokers, and replicas of each partition, in the replicated durability classes. */
+/** The number of brokers in the replicated durability classes, which is also the replication factor. */
 const BROKER_COUNT = 3
 
 export interface Turn {
@@ -24,19 +24,19 @@ export interface Turn {
 
 export type TurnSample = Pick<Sample, 'cell' | 'figures'>
 
-export async function inTurns(
+export async function runInTurns(
   context: ScenarioContext,
   measure: (turn: Turn) => Promise<readonly TurnSample[]>,
 ): Promise<Sample[]> {
   const samples: Sample[] = []
-  for (const { contender, round } of inOrder(context.contenders, context.rounds)) {
+  for (const { contender, round } of planTurns(context.contenders, context.rounds)) {
     const turn = { contender: contender.name, durabilityClass: contender.durabilityClass, round }
     context.onTurnStart(turn)
     const startedAtMs = performance.now()
     const cpuTimes = readCpuTimes()
     const measured = await runTurn(context, contender, round, measure)
     samples.push(...measured.map((each) => ({ ...turn, ...each })))
-    await settleDisk()
+    await flushPageCache()
     const seconds = (performance.now() - startedAtMs) / MS_PER_SECOND
     context.onTurnEnd({ ...turn, seconds, noise: noiseBetween(cpuTimes, readCpuTimes()) })
   }
@@ -44,7 +44,7 @@ export async function inTurns(
 }
 
 /** Contenders run in the given order in odd rounds, and in reverse order in even rounds. */
-export function inOrder(contenders: readonly Contender[], rounds: number): { contender: Contender; round: number }[] {
+export function planTurns(contenders: readonly Contender[], rounds: number): { contender: Contender; round: number }[] {
   return Array.from({ length: rounds }, (_, index) => index + 1).flatMap((round) =>
     (round % 2 === 1 ? contenders : contenders.toReversed()).map((contender) => ({ contender, round })),
   )
@@ -74,6 +74,6 @@ export function turnDirectory({ name, durabilityClass }: Pick<Contender, 'name' 
 }
 
 /** Flushes the page cache, so that one turn's data is not written back during the next turn. */
-async function settleDisk(): Promise<void> {
+async function flushPageCache(): Promise<void> {
   await promisify(execFile)('sync')
 }

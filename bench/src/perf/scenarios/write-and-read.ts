@@ -2,8 +2,8 @@
 import type { LoadResult } from '../load/job.ts'
 import type { RunningSystem, SystemLoad } from '../systems/system.ts'
 
-/** Null where the system's client does not support that load. */
-export interface WrittenAndRead {
+/** The results of both loads. A result is null if the system's client does not support that load. */
+export interface WriteAndReadResults {
   readonly written: LoadResult | null
   readonly read: LoadResult | null
 }
@@ -13,9 +13,9 @@ export async function writeAndRead(
   system: RunningSystem,
   writer: SystemLoad,
   reader: SystemLoad,
-): Promise<WrittenAndRead> {
+): Promise<WriteAndReadResults> {
   const stop = new AbortController()
-  const endingOther = async (load: SystemLoad): Promise<LoadResult | null> => {
+  const runOrAbortBoth = async (load: SystemLoad): Promise<LoadResult | null> => {
     try {
       return await system.load(load, stop.signal)
     } catch (error) {
@@ -23,11 +23,11 @@ export async function writeAndRead(
       throw error
     }
   }
-  const writing = endingOther(writer).then((written) => {
+  const writing = runOrAbortBoth(writer).then((written) => {
     if (written === null) stop.abort(NOTHING_WRITTEN)
     return written
   })
-  const [written, read] = await Promise.allSettled([writing, endingOther(reader)])
+  const [written, read] = await Promise.allSettled([writing, runOrAbortBoth(reader)])
   if (stop.signal.aborted && stop.signal.reason !== NOTHING_WRITTEN) throw stop.signal.reason
   return { written: resultOf(written), read: resultOf(read) }
 }

@@ -1,4 +1,4 @@
-/** The effect of other work on the latency of a writer: measured alone, then while the work is repeated. */
+/** Measures how other work affects a writer's latency. The writer runs alone first, and then alongside that work. */
 import type { SystemLoad } from '../systems/system.ts'
 import { latencyFigures } from './latency.ts'
 import type { Turn, TurnSample } from './turns.ts'
@@ -13,6 +13,7 @@ export interface WriterEffect<Result> {
   /** Figures of the writer by itself, and during the other work. */
   readonly alone: TurnSample['figures']
   readonly during: TurnSample['figures']
+  /** The result of the first run of the other work. */
   readonly first: Result
 }
 
@@ -48,11 +49,14 @@ export async function measureWriterEffect<Result>(
   return { alone, during, first }
 }
 
-async function repeat<Result>(work: (signal: AbortSignal) => Promise<Result>, over: AbortSignal): Promise<Result> {
+async function repeat<Result>(
+  work: (signal: AbortSignal) => Promise<Result>,
+  writerFinished: AbortSignal,
+): Promise<Result> {
   const first = await work(new AbortController().signal)
-  while (!over.aborted) {
-    await work(over).catch((error: unknown) => {
-      if (!over.aborted) throw error
+  while (!writerFinished.aborted) {
+    await work(writerFinished).catch((error: unknown) => {
+      if (!writerFinished.aborted) throw error
     })
   }
   return first

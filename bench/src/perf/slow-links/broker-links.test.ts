@@ -10,8 +10,8 @@ const ROUND_TRIP_MS = 200
 
 test('the benchmark delays replication by the round trip, and measures throughput and failover', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-lines-'))
-  const { bytesPerSecond, ackMs, gapMs } = await measureBrokers(ROUND_TRIP_MS, 2, directory)
+  const { bytesPerSecond, ackMs, failoverMs } = await measureBrokers(ROUND_TRIP_MS, 2, directory)
   assert.ok(ackMs >= ROUND_TRIP_MS, `a record took ${ackMs} ms`)
-  assert.ok(gapMs >= ROUND_TRIP_MS, `the failover took ${gapMs} ms`)
+  assert.ok(failoverMs >= ROUND_TRIP_MS, `the failover took ${failoverMs} ms`)
   assert.ok(bytesPerSecond > 0)
 })

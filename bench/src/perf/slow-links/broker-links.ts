@@ -1,13 +1,13 @@
 /**
- * Three brokers far from each other: the write rate of a topic with three replicas, the latency of a record, and how
- * long nothing can be written after the leader was killed. Clients are near the brokers.
+ * Measures three brokers that are connected by high-latency links: the write rate of a topic with three replicas, the
+ * latency of a record, and the write outage after the leader is killed. Client connections have no added delay.
  */
 import { randomBytes } from 'node:crypto'
 import { mkdir, rm } from 'node:fs/promises'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { ChaosCluster } from '../../verify/chaos/broker/chaos-cluster.ts'
 import { waitForHealth } from '../../verify/chaos/broker/cluster-health.ts'
-import { between } from '../../verify/chaos/network/link-rules.ts'
+import { faultsBetween } from '../../verify/chaos/network/link-rules.ts'
 import { percentile } from '../results/statistics.ts'
 
 export interface BrokerLinkResult {
@@ -15,13 +15,13 @@ export interface BrokerLinkResult {
   /** Median and maximum acknowledgement latency of records sent one at a time. */
   readonly ackMs: number
   readonly slowestAckMs: number
-  readonly gapMs: number
+  readonly failoverMs: number
 }
 
 const TOPIC = 'across'
 const PARTITION = { topic: TOPIC, partition: 0 }
 const VALUE = randomBytes(1_000)
-const SINGLE_COUNT = 30
+const SINGLE_RECORD_COUNT = 30
 const HEALTH_TIMEOUT_MS = 60_000
 
 /** @param directory directory for the brokers' data; removed at the end */
@@ -35,14 +35,14 @@ export async function measureBrokers(
   try {
     const options = { brokerCount: 3, directory, hasProxy: roundTripMs > 0 }
     await using cluster = await ChaosCluster.start(options)
-    await cluster.proxy?.setRules(between(cluster.ids, cluster.ids, { delayMs: roundTripMs / 2 }))
+    await cluster.proxy?.setRules(faultsBetween(cluster.ids, cluster.ids, { delayMs: roundTripMs / 2 }))
     await cluster.client.admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: 3 })
     await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
     await using producer = createProducer(cluster.client)
     const acksMs = await measureSingleRecords(producer)
     const bytesPerSecond = await measureThroughput(producer, seconds)
-    const gapMs = await measureFailover(cluster, producer)
-    return { bytesPerSecond, ackMs: percentile(acksMs, 0.5), slowestAckMs: Math.max(...acksMs), gapMs }
+    const failoverMs = await measureFailover(cluster, producer)
+    return { bytesPerSecond, ackMs: percentile(acksMs, 0.5), slowestAckMs: Math.max(...acksMs), failoverMs }
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
@@ -50,7 +50,7 @@ export async function measureBrokers(
 
 async function measureSingleRecords(producer: Producer): Promise<number[]> {
   const tookMs: number[] = []
-  for (let count = 0; count < SINGLE_COUNT; count++) {
+  for (let count = 0; count < SINGLE_RECORD_COUNT; count++) {
     const startedMs = performance.now()
     await producer.send({ ...PARTITION, value: VALUE })
     tookMs.push(performance.now() - startedMs)

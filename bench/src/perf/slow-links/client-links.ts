@@ -1,4 +1,4 @@
-/** One client far from its broker: its link utilization for writes and reads, and the latency of a record. */
+/** Measures a client on a slow link to its broker: link utilization for writes and reads, and record latency. */
 import { randomBytes } from 'node:crypto'
 import { startDistantBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
@@ -13,8 +13,8 @@ export interface LinkProperties {
 
 /** The link utilization of writes and reads, each from 0 to 1, and the write latency. */
 export interface ClientLinkResult {
-  readonly writeShare: number
-  readonly readShare: number
+  readonly writeUtilization: number
+  readonly readUtilization: number
   /** Median latency of single records during the bulk writes. */
   readonly ackMs: number
 }
@@ -23,35 +23,35 @@ const TOPIC = 'far'
 const PARTITION_COUNT = 4
 const VALUE_BYTES = 1_000
 /**
- * The warm-up lasts WARM_UP_MS plus WARM_UP_ROUND_TRIPS round trips. In it, the producer connects and measures the
- * link.
+ * The warm-up lasts WARM_UP_MS plus WARM_UP_ROUND_TRIPS round trips. During that time, the producer connects and
+ * measures the link.
  */
 const WARM_UP_MS = 3_000
 const WARM_UP_ROUND_TRIPS = 10
 /** Random, so that they do not compress. */
 const VALUES: readonly Buffer[] = Array.from({ length: 64 }, () => randomBytes(VALUE_BYTES))
 
-export async function measureClient(kind: LinkProperties, seconds: number): Promise<ClientLinkResult> {
-  const bytesPerSecond = (kind.megabitsPerSecond * 1e6) / 8
-  await using broker = await startDistantBroker({ bytesPerSecond, delayMs: kind.roundTripMs / 2 })
+export async function measureClient(link: LinkProperties, seconds: number): Promise<ClientLinkResult> {
+  const bytesPerSecond = (link.megabitsPerSecond * 1e6) / 8
+  await using broker = await startDistantBroker({ bytesPerSecond, delayMs: link.roundTripMs / 2 })
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT })
-  const written = await write(client, WARM_UP_MS + WARM_UP_ROUND_TRIPS * kind.roundTripMs, seconds)
+  const written = await write(client, WARM_UP_MS + WARM_UP_ROUND_TRIPS * link.roundTripMs, seconds)
   const readRate = await read(client)
   return {
-    writeShare: written.bytesPerSecond / bytesPerSecond,
-    readShare: readRate / bytesPerSecond,
+    writeUtilization: written.bytesPerSecond / bytesPerSecond,
+    readUtilization: readRate / bytesPerSecond,
     ackMs: written.ackMs,
   }
 }
 
-interface Written {
+interface WriteResult {
   readonly bytesPerSecond: number
   readonly ackMs: number
 }
 
 /** Writes bulk data at the highest rate, and single records that are awaited. */
-async function write(client: Client, warmUpMs: number, seconds: number): Promise<Written> {
+async function write(client: Client, warmUpMs: number, seconds: number): Promise<WriteResult> {
   await using producer = createProducer(client)
   const acksMs: number[] = []
   const probe = async (): Promise<void> => {

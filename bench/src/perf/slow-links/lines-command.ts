@@ -18,7 +18,7 @@ interface Flags {
   readonly out: string
 }
 
-/** Minimum link utilization. */
+/** The command exits with status 1 if a client's link utilization is below this fraction. */
 const UTILIZATION_MIN = 0.7
 const BROKER_HEAD = [
   'between brokers, round trip',
@@ -33,45 +33,53 @@ export function linesCommand(): Command {
     .description(
       'measure throughput over links of different rates and delays; exit with status 1 below 70 % utilization',
     )
-    .option('--rates <list>', 'Mbit/s between client and broker; none: skip', numbers, [0.3, 2.4, 10, 100])
-    .option('--delays <list>', 'round trips between client and broker, ms', numbers, [0, 50, 200, 600])
-    .option('--broker-delays <list>', 'round trips between brokers, ms; none: skip', numbers, [0, 200])
-    .option('--seconds <n>', 'duration of each measurement', (text) => numbers(text)[0]!, 10)
+    .option('--rates <list>', 'Mbit/s between client and broker; none: skip', parseNumberList, [0.3, 2.4, 10, 100])
+    .option('--delays <list>', 'round trips between client and broker, ms', parseNumberList, [0, 50, 200, 600])
+    .option('--broker-delays <list>', 'round trips between brokers, ms; none: skip', parseNumberList, [0, 200])
+    .option('--seconds <n>', 'duration of each measurement', (text) => parseNumberList(text)[0]!, 10)
     .option('--out <dir>', 'directory for broker data', join(import.meta.dirname, '../../../out/lines'))
     .action(run)
 }
 
 async function run({ rates, delays, brokerDelays, seconds, out }: Flags): Promise<void> {
-  const all: ClientLinkResult[] = []
+  const clientResults: ClientLinkResult[] = []
   if (rates.length > 0) {
-    print(['client, round trip', ...delays.map((ms) => `${ms} ms`)])
-    print(['---', ...delays.map(() => '---')])
+    printRow(['client, round trip', ...delays.map((ms) => `${ms} ms`)])
+    printRow(['---', ...delays.map(() => '---')])
   }
   for (const megabitsPerSecond of rates) {
     const row: ClientLinkResult[] = []
     for (const roundTripMs of delays) row.push(await measureClient({ megabitsPerSecond, roundTripMs }, seconds))
-    print([`${megabitsPerSecond} Mbit/s`, ...row.map(clientCell)])
-    all.push(...row)
+    printRow([`${megabitsPerSecond} Mbit/s`, ...row.map(clientCell)])
+    clientResults.push(...row)
   }
   if (brokerDelays.length > 0) {
     console.log('')
-    print(BROKER_HEAD)
-    print(BROKER_HEAD.map(() => '---'))
+    printRow(BROKER_HEAD)
+    printRow(BROKER_HEAD.map(() => '---'))
   }
   for (const roundTripMs of brokerDelays) {
-    const { bytesPerSecond, ackMs, slowestAckMs, gapMs } = await measureBrokers(roundTripMs, seconds, out)
-    const figures = [`${(bytesPerSecond / 1e6).toFixed(1)} MB/s`, ...[ackMs, slowestAckMs, gapMs].map(milliseconds)]
-    print([`${roundTripMs} ms`, ...figures])
+    const { bytesPerSecond, ackMs, slowestAckMs, failoverMs } = await measureBrokers(roundTripMs, seconds, out)
+    const figures = [
+      `${(bytesPerSecond / 1e6).toFixed(1)} MB/s`,
+      ...[ackMs, slowestAckMs, failoverMs].map(milliseconds),
+    ]
+    printRow([`${roundTripMs} ms`, ...figures])
   }
-  if (all.some(({ writeShare, readShare }) => Math.min(writeShare, readShare) < UTILIZATION_MIN)) process.exitCode = 1
+  if (
+    clientResults.some(
+      ({ writeUtilization, readUtilization }) => Math.min(writeUtilization, readUtilization) < UTILIZATION_MIN,
+    )
+  )
+    process.exitCode = 1
 }
 
-function print(cells: readonly string[]): void {
+function printRow(cells: readonly string[]): void {
   console.log(`| ${cells.join(' | ')} |`)
 }
 
-function clientCell({ writeShare, readShare, ackMs }: ClientLinkResult): string {
-  return `${percent(writeShare)} / ${percent(readShare)}, ${(ackMs / 1000).toFixed(1)} s`
+function clientCell({ writeUtilization, readUtilization, ackMs }: ClientLinkResult): string {
+  return `${percent(writeUtilization)} / ${percent(readUtilization)}, ${(ackMs / 1000).toFixed(1)} s`
 }
 
 function percent(share: number): string {
@@ -82,7 +90,7 @@ function milliseconds(ms: number): string {
   return `${ms.toFixed(0)} ms`
 }
 
-function numbers(text: string): number[] {
+function parseNumberList(text: string): number[] {
   if (text === 'none') return []
   return text.split(',').map((part) => {
     const value = Number(part)

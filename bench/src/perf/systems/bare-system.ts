@@ -1,6 +1,7 @@
 /**
- * The bare limit: one process that writes the same bytes to a file for each replica, with the syncs that the class
- * requires (perf/load/bare-write-load.ts). No network, no checks, no index, nothing to read back.
+ * The `bare` baseline, which shows the machine's own limit. One process writes the same bytes to a file for each
+ * replica, with the syncs that the durability class requires (perf/load/bare-write-load.ts). There is no network
+ * transfer, validation or indexing, and nothing can be read back.
  *
  * Latency loads measure the lowest possible latency (perf/load/floor-load.ts). They send one record at a time and
  * ignore the requested rate.
@@ -11,8 +12,8 @@ import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
 import { isFsynced, type StartOptions, type SystemKind, type SystemLoad } from './system.ts'
 
-/** Enough for a p99. */
-const FLOOR_COUNT_MAX = 2000
+/** Maximum number of records in a latency measurement. This is enough to estimate the p99. */
+const LATENCY_SAMPLES_MAX = 2000
 
 export const bareSystem: SystemKind = {
   name: 'bare',
@@ -39,7 +40,11 @@ async function runBareLoad(
   const job = { ...load, address: '', directory, copyCount, isSynced, warmUpCount: 0 }
   const recordCount = load.recordCount - (load.warmUpCount ?? 0)
   if (load.kind === 'paced-produce') {
-    return runLoad({ ...job, kind: 'floor', recordCount: Math.min(recordCount, FLOOR_COUNT_MAX) }, nodeFlags, signal)
+    return runLoad(
+      { ...job, kind: 'floor', recordCount: Math.min(recordCount, LATENCY_SAMPLES_MAX) },
+      nodeFlags,
+      signal,
+    )
   }
   if (load.kind !== 'produce') return null
   const result = await runLoad({ ...job, kind: 'bare-write', recordCount }, nodeFlags, signal)

@@ -6,11 +6,11 @@ export interface Contender {
   readonly kind: SystemKind
   readonly client: string
   readonly durabilityClass: DurabilityClass
-  /** The system, with the client unless it is the default: `kafka/java`. */
+  /** The system's name, followed by the client's name unless that is the default client: `kafka`, `kafka/kafkajs`. */
   readonly name: string
 }
 
-/** Reads `system@class` or `system/client@class`. Throws when one of them does not exist. */
+/** Parses `system@class` or `system/client@class`. Throws if the system, client or class is unknown. */
 export function parseContender(text: string): Contender {
   const match = /^([a-z0-9-]+)(?:\/([a-z0-9-]+))?@(D\d)$/.exec(text)
   if (match === null) throw new RangeError(`contender ${text}: must be system@class or system/client@class`)

@@ -6,7 +6,7 @@ import { runLoad } from '../load/load-process.ts'
 import { startNullBroker } from '../null-broker/null-broker.ts'
 import type { SystemKind } from './system.ts'
 
-/** Partitions of every topic, as many as the workloads with this system have. */
+/** The number of partitions in every topic. It must match the workloads that use this system. */
 const PARTITION_COUNT = 6
 
 export const nullBrokerSystem: SystemKind = {

@@ -10,7 +10,7 @@ import { kafkaInstallation } from '../competitors/kafka/kafka-recipe.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
 import { withProfileSubdirectory } from '../profiles/profile-flags.ts'
-import { ownVersion } from '../results/run-file.ts'
+import { packageVersion } from '../results/run-file.ts'
 import { installedCommandFlags } from './installed-command.ts'
 import {
   type CrashableSystem,
@@ -34,7 +34,7 @@ export const stratalogSystem: SystemKind = {
   start: async (options) => {
     const { brokerCount, client, directory, brokerSettings, nodeFlags } = options
     const commandFlags = await installedCommandFlags()
-    const tlsSettings = usesTls(client) ? await securedBy(directory) : {}
+    const tlsSettings = usesTls(client) ? await setUpTls(directory) : {}
     const cluster = await DevCluster.start({
       brokerCount,
       dataDir: directory,
@@ -124,7 +124,7 @@ class StratalogSystem implements CrashableSystem {
 /** TLS is optional for clients, because loads use it but topics are created without it. */
 const TLS_MODES = { tls: 'optional', 'peer.tls': 'required' }
 
-async function securedBy(directory: string): Promise<Record<string, string>> {
+async function setUpTls(directory: string): Promise<Record<string, string>> {
   const { ca, certificate, key } = await writeTlsFiles(directory)
   return {
     ...TLS_MODES,
@@ -138,8 +138,10 @@ async function securedBy(directory: string): Promise<Record<string, string>> {
 
 /** Stratalog is always installed. A Kafka client that is used with it must be installed separately. */
 async function stratalogInstallation(client = ''): Promise<Installation> {
-  const needed = isKafkaClient(client) ? await kafkaInstallation() : null
-  return needed?.kind === 'missing' ? needed : { kind: 'installed', version: await ownVersion() }
+  const clientInstallation = isKafkaClient(client) ? await kafkaInstallation() : null
+  return clientInstallation?.kind === 'missing'
+    ? clientInstallation
+    : { kind: 'installed', version: await packageVersion() }
 }
 
 function flushPolicyOf({ durabilityClass }: StartOptions): 'fsync' | 'replicated' {

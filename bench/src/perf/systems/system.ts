@@ -1,5 +1,5 @@
 /**
- * A system that can be measured: Stratalog, a competing system, or a bare limit of the machine.
+ * A system that can be measured: Stratalog, a competing system, or a baseline that shows the machine's own limit.
  *
  * A `SystemKind` knows whether it is installed and starts a `RunningSystem`: server processes with their data in one
  * directory. Loads run against it through one of the kind's client libraries or tools.
@@ -39,7 +39,7 @@ export interface StartOptions {
   /** An empty directory on the disk under test. */
   readonly directory: string
   readonly client: string
-  /** Settings of docs/config.md for Stratalog's brokers. */
+  /** Settings for Stratalog's brokers; see docs/config.md. */
   readonly brokerSettings: Readonly<Record<string, string>>
   /** Flags of every Node process that is started: brokers and loads. */
   readonly nodeFlags: readonly string[]
@@ -52,7 +52,7 @@ export interface SystemKind {
   readonly classes: readonly DurabilityClass[]
   /** Clients through which loads can run; the first is the default. */
   readonly clients: readonly string[]
-  /** How `npm run bench -- peers install` installs it; null when nothing is needed. */
+  /** How `npm run bench -- peers install` installs the system; null if nothing needs to be installed. */
   readonly recipe: Recipe | null
   /** @param client one of `clients`; default: the first */
   installation(client?: string): Promise<Installation>
@@ -69,7 +69,7 @@ export interface SystemTopic {
   readonly partitionCount: number
 }
 
-/** Disposing stops its processes; the directory stays. */
+/** A started system. Disposing of it stops its processes but keeps its directory. */
 export interface RunningSystem extends AsyncDisposable {
   /** The settings that affect performance, for the report. */
   readonly settings: Readonly<Record<string, string | number | boolean>>
@@ -87,7 +87,7 @@ export interface CrashableSystem extends RunningSystem {
   kill(process: string): Promise<void>
   /** Starts a killed server on its data. May resolve before the server responds. */
   restart(process: string): Promise<void>
-  /** Absent where topics have no partitions with leaders. */
+  /** Partition operations. Absent if the system's topics have no partitions with leaders. */
   readonly partitions?: PartitionAdmin
   /**
    * Resolves when all replicas of the topic are live and caught up. If this method is absent, the caller waits for a

@@ -11,16 +11,17 @@ export type Verdict =
   | {
       readonly target: Target
       readonly status: 'met' | 'missed'
+      /** Whether the target's stretch goal, `aim`, is reached too. */
       readonly isAimReached: boolean
       /** The case that was judged. If the target names no case, this is the worst one. */
       readonly case: string
-      /** Ratios, or figures, of every round. */
+      /** The value in each round: a ratio if the target has a divisor (`over`), and otherwise the figure itself. */
       readonly values: readonly number[]
     }
 
 export function judge(target: Target, samples: readonly Sample[]): Verdict {
-  const cells = target.case === undefined ? [...new Set(samples.map(({ cell }) => cell))] : [target.case]
-  const measured = cells
+  const caseNames = target.case === undefined ? [...new Set(samples.map(({ cell }) => cell))] : [target.case]
+  const measured = caseNames
     .map((cell) => ({ cell, values: judgedValues(target, samples, cell) }))
     .filter(({ values }) => values.length > 0)
     .map(({ cell, values }) => ({ cell, values, median: spreadOf(values).median }))
@@ -40,9 +41,9 @@ function judgedValues({ of, over, figure, ...target }: Target, samples: readonly
   if (typeof over === 'number') return valuesOf(samples, key, figure).map((value) => value / over)
   const rivals = (over.contenders ?? [of]).map((contender) => ({ ...key, contender, cell: over.case ?? cell }))
   return [...new Set(samples.map(({ round }) => round))].flatMap((round) => {
-    const ofRound = samples.filter((sample) => sample.round === round)
-    const [value] = valuesOf(ofRound, key, figure)
-    const best = bestOf(ofRound, rivals, figure)
+    const roundSamples = samples.filter((sample) => sample.round === round)
+    const [value] = valuesOf(roundSamples, key, figure)
+    const best = bestOf(roundSamples, rivals, figure)
     return value === undefined || best === null ? [] : [value / best]
   })
 }

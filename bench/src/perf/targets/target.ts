@@ -1,8 +1,8 @@
-/** Stratalog's targets, from bench/targets.json. */
+/** Stratalog's performance targets, from bench/targets.json. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { OURS } from '../results/figure-tables.ts'
+import { STRATALOG_CONTENDER } from '../results/figure-tables.ts'
 import { FIGURES, type FigureName } from '../results/figures.ts'
 import { DURABILITY_CLASSES } from '../systems/system.ts'
 
@@ -14,7 +14,8 @@ const targetSchema = z.strictObject({
   case: z.string().optional(),
   class: z.enum(DURABILITY_CLASSES),
   figure: z.enum(Object.keys(FIGURES) as [FigureName, ...FigureName[]]),
-  of: z.string().default(OURS),
+  /** The contender whose figure is judged. */
+  of: z.string().default(STRATALOG_CONTENDER),
   /**
    * What the figure is divided by, if anything. A number is a constant divisor. An object selects the same figure in
    * the same round: the best value among `contenders` (default: `of`) in `case` (default: the case being judged).
@@ -26,6 +27,7 @@ const targetSchema = z.strictObject({
     ])
     .optional(),
   direction: z.enum(['at least', 'at most']),
+  /** The threshold for meeting the target. */
   bar: z.number().positive(),
   /** Stretch goal. */
   aim: z.number().positive().optional(),

@@ -27,7 +27,7 @@ interface BullModule {
 }
 
 const ENCODING = 'latin1'
-const TOKEN = 'worker'
+const LOCK_TOKEN = 'worker'
 
 export const openBullmqQueue: OpenWorkQueue = async ({ address, queue: name }) => {
   const { Queue, Worker } = await importCompetitorPackage<BullModule>('bullmq')
@@ -41,18 +41,18 @@ export const openBullmqQueue: OpenWorkQueue = async ({ address, queue: name }) =
     },
     takeOne: async () => {
       manualWorker ??= new Worker(name, null, { connection, autorun: false })
-      const job = await manualWorker.getNextJob(TOKEN)
+      const job = await manualWorker.getNextJob(LOCK_TOKEN)
       if (job === undefined) throw new Error('BullMQ has no job')
-      await job.moveToCompleted(null, TOKEN, false)
+      await job.moveToCompleted(null, LOCK_TOKEN, false)
       return Buffer.from(job.data.value, ENCODING)
     },
     work: async (concurrency, handle) => {
-      const over = withResolvers<void>()
+      const finished = withResolvers<void>()
       const process = async ({ data }: BullJob): Promise<void> => {
-        if (!handle(Buffer.from(data.value, ENCODING))) over.resolve()
+        if (!handle(Buffer.from(data.value, ENCODING))) finished.resolve()
       }
       const worker = new Worker(name, process, { connection, concurrency })
-      await over.promise
+      await finished.promise
       await worker.close()
     },
     [Symbol.asyncDispose]: async () => {

@@ -17,14 +17,14 @@ interface DueJob {
 
 const JOBS_PER_PUT = 250
 const CONCURRENT_PUTS = 4
-const MEMORY_EVERY_MS = 15_000
+const MEMORY_REPORT_INTERVAL_MS = 15_000
 const MIB = 1024 * 1024
 
 const { bootstrap, jobs, minutes, lead } = new Command('delays')
   .requiredOption('--bootstrap <host:port>', 'a broker of the cluster')
-  .option('--jobs <n>', 'number of jobs', positive, 1_000_000)
-  .option('--minutes <n>', 'period over which the jobs become due', positive, 10)
-  .option('--lead <seconds>', 'time until the first job is due; all must be put by then', positive, 120)
+  .option('--jobs <n>', 'number of jobs', parsePositiveNumber, 1_000_000)
+  .option('--minutes <n>', 'period over which the jobs become due', parsePositiveNumber, 10)
+  .option('--lead <seconds>', 'time until the first job is due; all must be put by then', parsePositiveNumber, 120)
   .parse()
   .opts<{ readonly bootstrap: string; readonly jobs: number; readonly minutes: number; readonly lead: number }>()
 
@@ -36,13 +36,13 @@ const stepMs = (minutes * 60_000 * JOBS_PER_PUT) / jobs
 await putAll()
 if (Date.now() > beginMs) throw new Error(`not all jobs were put after ${lead} s: give more time with --lead`)
 console.log(`${jobs} jobs are put; the first is due in ${Math.round((beginMs - Date.now()) / 1000)} s`)
-const watching = new AbortController()
-const watched = watchMemory(watching.signal)
+const stopMemoryWatch = new AbortController()
+const memoryWatch = watchMemory(stopMemoryWatch.signal)
 const cpuTimes = readCpuTimes()
 const { latenessMs, earlyCount, repeatedCount } = await work()
 const noise = noiseBetween(cpuTimes, readCpuTimes())
-watching.abort()
-await watched
+stopMemoryWatch.abort()
+await memoryWatch
 const at = (share: number): string => `${Math.round(percentile(latenessMs, share))} ms`
 console.log(`late by ${at(0.5)} (median), ${at(0.99)} (p99), ${at(1)} (at most)`)
 if (noise !== null) console.log(`other guests of the machine took ${Math.round(noise.stealShare * 100)} % of its time`)
@@ -94,11 +94,11 @@ async function watchMemory(signal: AbortSignal): Promise<void> {
       ({ brokerId, processMemoryBytes }) => `${brokerId}: ${Math.round(processMemoryBytes / MIB)}`,
     )
     console.log(`${new Date().toISOString()}  ${scheduled} to come; MiB of broker ${memory.join(', ')}`)
-    await delay(MEMORY_EVERY_MS, undefined, { signal }).catch(() => undefined)
+    await delay(MEMORY_REPORT_INTERVAL_MS, undefined, { signal }).catch(() => undefined)
   }
 }
 
-function positive(text: string): number {
+function parsePositiveNumber(text: string): number {
   const value = Number(text)
   if (!(value > 0)) throw new InvalidArgumentError('It must be a number above 0.')
   return value

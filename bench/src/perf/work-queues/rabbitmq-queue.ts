@@ -28,7 +28,7 @@ interface Channel {
   close(): Promise<void>
 }
 
-export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, lanes }) => {
+export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, concurrency }) => {
   const { Connection } = await importCompetitorPackage<{ Connection: new (url: string) => Connection }>(
     'rabbitmq-client',
   )
@@ -36,48 +36,48 @@ export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, 
   connection.on('error', (error) => console.error(error))
   // The queue of the topic's first partition.
   const queue = `${topic}-0`
-  const writing = await connection.acquire()
-  await writing.confirmSelect()
-  const waiting: ((message: Message) => void)[] = []
-  const arrived: Message[] = []
-  let reading: Promise<Channel> | null = null
+  const publishChannel = await connection.acquire()
+  await publishChannel.confirmSelect()
+  const waitingTakers: ((message: Message) => void)[] = []
+  const bufferedMessages: Message[] = []
+  let consumeChannel: Promise<Channel> | null = null
   const consume = async (): Promise<Channel> => {
     const channel = await connection.acquire()
-    await channel.basicQos({ prefetchCount: lanes })
+    await channel.basicQos({ prefetchCount: concurrency })
     await channel.basicConsume({ queue }, (message) => {
-      const take = waiting.shift()
-      if (take === undefined) arrived.push(message)
+      const take = waitingTakers.shift()
+      if (take === undefined) bufferedMessages.push(message)
       else take(message)
     })
     return channel
   }
   return {
-    put: (value) => writing.basicPublish({ routingKey: queue, durable: true }, value),
+    put: (value) => publishChannel.basicPublish({ routingKey: queue, durable: true }, value),
     takeOne: async () => {
-      reading ??= consume()
-      const channel = await reading
-      const message = arrived.shift() ?? (await new Promise<Message>((resolve) => waiting.push(resolve)))
+      consumeChannel ??= consume()
+      const channel = await consumeChannel
+      const message = bufferedMessages.shift() ?? (await new Promise<Message>((resolve) => waitingTakers.push(resolve)))
       channel.basicAck({ deliveryTag: message.deliveryTag })
       return message.body
     },
     work: async (prefetchCount, handle) => {
       const channel = await connection.acquire()
       await channel.basicQos({ prefetchCount })
-      const over = withResolvers<void>()
-      let isOver = false
+      const finished = withResolvers<void>()
+      let isFinished = false
       await channel.basicConsume({ queue }, ({ deliveryTag, body }) => {
         // Jobs that arrive after the end are requeued when the channel is closed.
-        if (isOver) return
+        if (isFinished) return
         channel.basicAck({ deliveryTag })
-        isOver = !handle(body)
-        if (isOver) over.resolve()
+        isFinished = !handle(body)
+        if (isFinished) finished.resolve()
       })
-      await over.promise
+      await finished.promise
       await channel.close()
     },
     [Symbol.asyncDispose]: async () => {
-      await (await reading)?.close()
-      await writing.close()
+      await (await consumeChannel)?.close()
+      await publishChannel.close()
       await connection.close()
     },
   }

@@ -18,7 +18,7 @@ export interface QueueTarget {
   readonly address: string
   readonly queue: string
   /** Number of concurrent calls. */
-  readonly lanes: number
+  readonly concurrency: number
 }
 
 export type OpenWorkQueue = (target: QueueTarget) => Promise<WorkQueue>

@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 const KIBIBYTE = 1024
 
-/** Bytes are given in KiB; the result is a `Batching`. */
+/** Parses the settings into a `Batching`. Workload files give the batch size in KiB, which is converted to bytes. */
 export const batchingSchema = z
   .strictObject({
     batchKibibytesMax: z.number().positive().default(1024),

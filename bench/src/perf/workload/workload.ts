@@ -23,7 +23,7 @@ const workloadSchema = z.strictObject({
   sets: z.array(z.enum(['smoke', 'core'])).default([]),
   isLong: z.boolean().default(false),
   rounds: z.int().min(1).default(5),
-  /** `system@class` or `system/client@class`; those that are not installed are skipped. */
+  /** `system@class` or `system/client@class`, where `class` is a durability class. Uninstalled ones are skipped. */
   contenders: z.array(z.string()).min(1),
   parameters: z.unknown(),
 })

@@ -40,17 +40,17 @@ export async function runFailover(options: FailoverOptions): Promise<number> {
   const probe = new Probe(cluster.bootstrap, PARTITION)
   try {
     await sleep(TRANSFER_WINDOW_MS)
-    const baseline: Window[] = []
+    const baseline: ObservationWindow[] = []
     for (let round = 0; round < rounds; round++)
       baseline.push(await observeWindow(probe, TRANSFER_WINDOW_MS, async () => {}))
     log(renderGaps('baseline without faults', gapsOf(baseline)))
-    const transfers: Window[] = []
+    const transfers: ObservationWindow[] = []
     if (brokerCount > 1) {
       for (let round = 0; round < rounds; round++) {
         transfers.push(await observeWindow(probe, TRANSFER_WINDOW_MS, () => transfer(cluster)))
       }
     }
-    const kills: Window[] = []
+    const kills: ObservationWindow[] = []
     for (let round = 0; round < rounds; round++) {
       const leader = cluster.broker((await cluster.leaderOf(TOPIC, 0)) ?? 1)
       kills.push(await observeWindow(probe, KILL_WINDOW_MS, () => leader.kill()))
@@ -64,13 +64,13 @@ export async function runFailover(options: FailoverOptions): Promise<number> {
   }
 }
 
-type Window = ReturnType<Probe['takeGap']>
+type ObservationWindow = ReturnType<Probe['takeGap']>
 
-function gapsOf(windows: readonly Window[]): number[] {
+function gapsOf(windows: readonly ObservationWindow[]): number[] {
   return windows.map(({ gapMs }) => gapMs)
 }
 
-async function observeWindow(probe: Probe, windowMs: number, event: () => Promise<void>): Promise<Window> {
+async function observeWindow(probe: Probe, windowMs: number, event: () => Promise<void>): Promise<ObservationWindow> {
   probe.takeGap()
   await event()
   await sleep(windowMs)
@@ -86,8 +86,8 @@ async function transfer(cluster: ChaosCluster): Promise<void> {
 }
 
 function printSummary(
-  transfers: readonly Window[],
-  kills: readonly Window[],
+  transfers: readonly ObservationWindow[],
+  kills: readonly ObservationWindow[],
   counts: Readonly<Record<string, number>>,
   log: (line: string) => void,
 ): number {

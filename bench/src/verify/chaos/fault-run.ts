@@ -1,8 +1,8 @@
 /**
- * The common part of all failure runs: a directory, a cluster, client processes, and faults one after another.
+ * The common part of all fault-injection runs: a directory, a cluster, client processes, and faults one after another.
  *
  * ```
- *  start cluster and clients ─> fault, recovery, rest, fault, ... ─> heal ─> checks of the scenario
+ *  start cluster and clients ─> fault, recovery, pause, fault, ... ─> heal ─> checks of the scenario
  * ```
  * The seed determines the fault plan, but not the cluster's reaction.
  */
@@ -13,7 +13,7 @@ import { seededRandom } from '@stratalog/broker/testing'
 import { isStratalogError } from '@stratalog/client'
 import type { FaultEvent } from '../history/index.ts'
 import { ChaosCluster, type ChaosClusterOptions } from './broker/chaos-cluster.ts'
-import { type Recovery, untilHealthy, type WatchedPartition } from './broker/cluster-health.ts'
+import { pollUntilHealthy, type Recovery, type WatchedPartition } from './broker/cluster-health.ts'
 import type { FaultContext, FaultKind } from './nemesis/fault.ts'
 import { type PlannedFault, planFaults } from './nemesis/faults.ts'
 import { ClientProcess } from './workload/client-process.ts'
@@ -27,9 +27,9 @@ export interface FaultRunOptions {
   readonly faultCount: number
   /** Maximum duration of the fault phase, ms. */
   readonly durationMs: number
-  /** Names of faults; null = all applicable ones. */
+  /** Names of the faults to inject, or null for all applicable faults. */
   readonly faults: readonly string[] | null
-  /** Runs the named faults in order, once each, instead of drawing from them. */
+  /** Runs the named faults in order, once each, instead of choosing among them at random. */
   readonly isFixedOrder: boolean
   /** Maximum time after a fault until every broker is running and every replica has caught up, ms. */
   readonly healthTimeoutMs: number
@@ -51,13 +51,14 @@ export interface FaultRunReport {
 export interface FaultPlan<Context> {
   readonly names: readonly string[]
   readonly kinds: Readonly<Record<string, FaultKind<Context>>>
+  /** Builds the scenario's own fault context from the common one. */
   readonly contextOf: (context: FaultContext) => Context
   /**
    * Waits until the cluster has recovered.
    *
    * @param after name of the preceding fault
    */
-  readonly recovered: (after: string) => Promise<unknown>
+  readonly waitForRecovery: (after: string) => Promise<unknown>
   /** Receives an event at the beginning and at the end of each fault. */
   readonly history: { append(event: Untimed<FaultEvent>): number; flush(): void }
   /** Minimum duration of the last fault, ms. */
@@ -123,20 +124,20 @@ export class FaultRun implements AsyncDisposable {
     let id = 0
     for (const fault of planFaults(seed, plan.names, isFixedOrder, plan.kinds)) {
       const destroysData = plan.kinds[fault.name]!.destroysData === true
-      if (destroysData && !hasRecovered) await plan.recovered(`faults before ${fault.name}`)
+      if (destroysData && !hasRecovered) await plan.waitForRecovery(`faults before ${fault.name}`)
       const isLast = id + 1 >= faultCount || performance.now() > endMs
       await this.#inject(plan, id++, isLast ? Math.max(fault.holdMs, plan.lastHoldMsMin ?? 0) : fault.holdMs, fault)
       if (isLast || this.problems.length > 0) return
       hasRecovered = destroysData || fault.waitsForHealth
-      if (hasRecovered) await plan.recovered(fault.name)
+      if (hasRecovered) await plan.waitForRecovery(fault.name)
       await sleep(fault.restMs)
     }
   }
 
   /** Waits until every broker is running and every replica has caught up. Records a problem on timeout. */
-  async clusterRecovered(after: string): Promise<Recovery> {
+  async waitForClusterRecovery(after: string): Promise<Recovery> {
     const { healthTimeoutMs } = this.#options
-    const recovery = await untilHealthy(this.cluster, this.#partitions, healthTimeoutMs)
+    const recovery = await pollUntilHealthy(this.cluster, this.#partitions, healthTimeoutMs)
     const { isHealthy, tookMs, problems } = recovery
     const summary = problems.slice(0, PROBLEMS_SHOWN_MAX).join('; ')
     if (!isHealthy) this.problems.push(`the cluster has not recovered ${healthTimeoutMs} ms after ${after}: ${summary}`)
@@ -144,13 +145,14 @@ export class FaultRun implements AsyncDisposable {
     return recovery
   }
 
-  async attempt(what: string, action: () => Promise<unknown>): Promise<void> {
+  /** Runs `action`. If it throws, the error is logged and added to `problems` instead of being rethrown. */
+  async attempt(description: string, action: () => Promise<unknown>): Promise<void> {
     try {
       await action()
     } catch (error) {
       const text = isStratalogError(error) ? `${error.code}: ${error.message}` : String(error)
-      this.problems.push(`${what}: ${text}`)
-      this.log(`  ${what}: ${text}`)
+      this.problems.push(`${description}: ${text}`)
+      this.log(`  ${description}: ${text}`)
     }
   }
 

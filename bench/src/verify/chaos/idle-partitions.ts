@@ -1,7 +1,7 @@
 /**
- * Mostly idle partitions, in addition to the loaded ones. Every second partition gets a record before the faults begin.
- * During the faults, records go to random partitions. At the end, each partition gets a record and everything is read
- * back.
+ * Adds a topic of mostly idle partitions to a fault-injection run. Every second partition gets a record before the
+ * faults begin. During the faults, records go to random partitions. At the end, each partition gets a record and
+ * everything is read back.
  *
  * Each write is retried for up to two minutes and must succeed, so every record must be present, once and in order.
  */
@@ -14,14 +14,14 @@ export interface IdleReport {
   readonly partitionCount: number
   readonly createMs: number
   /** Records written during the faults. */
-  readonly wokenCount: number
+  readonly randomWriteCount: number
   /** How long it took to write a record to each partition, and to read all records. */
   readonly writeMs: number
   readonly readMs: number
 }
 
 const TOPIC = 'idle'
-const WAKE_EVERY_MS = 100
+const RANDOM_WRITE_INTERVAL_MS = 100
 const READ_TIMEOUT_MS = 180_000
 const STALL_TIMEOUT_MS = 5000
 const DIFFERENCES_SHOWN_MAX = 5
@@ -33,8 +33,8 @@ export class IdlePartitions implements AsyncDisposable {
   /** Values by partition, in the order in which they were sent. */
   readonly #sent: string[][]
   readonly #createMs: number
-  readonly #waking = new AbortController()
-  #woken: Promise<number> = Promise.resolve(0)
+  readonly #stopRandomWrites = new AbortController()
+  #randomWrites: Promise<number> = Promise.resolve(0)
 
   private constructor(bootstrap: string, random: () => number, partitionCount: number, createMs: number) {
     this.#bootstrap = bootstrap
@@ -61,36 +61,36 @@ export class IdlePartitions implements AsyncDisposable {
   }
 
   /** Starts writing records to random partitions, until {@link finish} is called. */
-  wake(): void {
-    this.#woken = this.#wakeSome()
+  startRandomWrites(): void {
+    this.#randomWrites = this.#writeToRandomPartitions()
     // `finish` reports the error.
-    this.#woken.catch(() => {})
+    this.#randomWrites.catch(() => {})
   }
 
   /** Writes to every partition and reads all back. Throws if a write takes over two minutes or the records differ. */
   async finish(): Promise<IdleReport> {
-    this.#waking.abort()
-    const wokenCount = await this.#woken
+    this.#stopRandomWrites.abort()
+    const randomWriteCount = await this.#randomWrites
     const startedMs = performance.now()
     await this.#writeEach(() => true)
     const writtenMs = performance.now()
     this.#compare(await this.#readAll())
     const readMs = performance.now() - writtenMs
     const partitionCount = this.#sent.length
-    return { partitionCount, createMs: this.#createMs, wokenCount, writeMs: writtenMs - startedMs, readMs }
+    return { partitionCount, createMs: this.#createMs, randomWriteCount, writeMs: writtenMs - startedMs, readMs }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#waking.abort()
+    this.#stopRandomWrites.abort()
     await this.#producer.close({ timeoutMs: 0 })
   }
 
-  async #wakeSome(): Promise<number> {
+  async #writeToRandomPartitions(): Promise<number> {
     const written: Promise<void>[] = []
-    while (!this.#waking.signal.aborted) {
+    while (!this.#stopRandomWrites.signal.aborted) {
       written.push(this.#write(Math.floor(this.#random() * this.#sent.length)))
       written.at(-1)!.catch(() => {})
-      await sleep(WAKE_EVERY_MS)
+      await sleep(RANDOM_WRITE_INTERVAL_MS)
     }
     await Promise.all(written)
     return written.length

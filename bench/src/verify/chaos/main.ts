@@ -1,5 +1,5 @@
 /**
- * `npm run chaos`: runs the failure suite on real processes, prints what was found, and exits with 1 on a violation.
+ * `npm run chaos`: runs a fault-injection scenario on real processes, prints a report, and exits with 1 on a violation.
  */
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
@@ -60,16 +60,17 @@ const SCENARIOS = [
 /** Default number of idle partitions in the scenario `partitions`. */
 const IDLE_PARTITION_COUNT = 10_000
 /** The process faults except `power-loss`, which is the same as killing all brokers unless disks lose unsynced data. */
-const RESTARTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
+const DEFAULT_PARTITIONS_FAULTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
 const POWER_LOSS_ROUNDS = 50
 const FAILOVER_ROUNDS = 30
 /** Maximum time for a cluster to recover from any fault, ms. */
 const HEALTH_TIMEOUT_MS = 180_000
 const GROUPS_HEALTH_TIMEOUT_MS = 60_000
 const SESSION_TIMEOUT_MS = 6000
+/** Maximum time for a consumer group to become stable and make progress after the last fault. */
 const SETTLE_TARGET_MS = 5000
-const QUEUE = { workerCount: 4, partitionCount: 2, lockMs: 3000, waitMsMax: 1000, rate: 40 }
-const TRANSACTIONS = {
+const QUEUE_OPTIONS = { workerCount: 4, partitionCount: 2, lockMs: 3000, waitMsMax: 1000, rate: 40 }
+const TRANSACTION_OPTIONS = {
   writerCount: 2,
   laneCount: 4,
   pauseMs: 100,
@@ -77,34 +78,34 @@ const TRANSACTIONS = {
   sessionTimeoutMs: SESSION_TIMEOUT_MS,
 }
 /** Three concurrent processes, so that rebalances move partitions between them. */
-const SERVICES = { serviceCount: 3, sessionTimeoutMs: 1000, rate: 200 }
+const SERVICE_OPTIONS = { serviceCount: 3, sessionTimeoutMs: 1000, rate: 200 }
 const SERVICE_KILLS = 200
 /** Approximate disk usage per value, including its share of batch header, index and history. */
-const VALUE_BYTES = 700
+const DISK_BYTES_PER_VALUE = 700
 const DISK_BYTES_MIN = 128 * 1024 * 1024
 /** Set in the environment of a process that may mount disks. */
 const MOUNT_NAMESPACE_VARIABLE = 'CHAOS_OWN_MOUNTS'
-/** Time for which the feed continues after the last fault. */
+/** How long the producer of the `groups` scenario keeps writing after the last fault. */
 const FEED_TAIL_MS = 20_000
 
 const program = new Command('chaos')
   .description('Runs a cluster of broker processes through faults under load, and checks its guarantees.')
-  .option('--minutes <n>', 'duration of the fault phase', positive, 2)
-  .option('--seed <n>', 'seed of the fault plan; random by default', nonNegativeInteger)
+  .option('--minutes <n>', 'duration of the fault phase', parsePositiveNumber, 2)
+  .option('--seed <n>', 'seed of the fault plan; random by default', parseNonNegativeInteger)
   .option(
     '--faults <list>',
-    `comma-separated, out of: ${list(FAULTS)}; groups: ${list(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${list(queueFaults(QUEUE.lockMs))}; transactions: ${list(transactionFaults(SESSION_TIMEOUT_MS))}`,
+    `comma-separated, out of: ${joinNames(FAULTS)}; groups: ${joinNames(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${joinNames(queueFaults(QUEUE_OPTIONS.lockMs))}; transactions: ${joinNames(transactionFaults(SESSION_TIMEOUT_MS))}`,
   )
-  .option('--brokers <n>', 'number of brokers', positive, 3)
+  .option('--brokers <n>', 'number of brokers', parsePositiveNumber, 3)
   .option(
     '--clients <list>',
     `comma-separated client libraries, assigned to client processes in rotation: ${LIBRARY_NAMES.join(', ')}`,
-    libraryNames,
+    parseLibraryNames,
     ['stratalog'],
   )
-  .option('--rounds <n>', 'number of faults to inject; services: number of kills', positive)
-  .option('--rate <n>', 'values written per second', positive, 2000)
-  .option('--lossy <chance>', 'probability that a broker loses unsynced data at a power cut, 0..1', fraction)
+  .option('--rounds <n>', 'number of faults to inject; services: number of kills', parsePositiveNumber)
+  .option('--rate <n>', 'values written per second', parsePositiveNumber, 2000)
+  .option('--lossy <chance>', 'probability that a broker loses unsynced data at a power cut, 0..1', parseFraction)
   .addOption(
     new Option(
       '--scenario <name>',
@@ -116,12 +117,12 @@ const program = new Command('chaos')
   .option(
     '--idle-partitions <n>',
     `additional partitions that are written only occasionally; default: ${IDLE_PARTITION_COUNT} with --scenario partitions, else none`,
-    nonNegativeInteger,
+    parseNonNegativeInteger,
   )
-  .option('--members <n>', 'groups: number of member processes', positive, 8)
-  .option('--partitions <n>', 'groups: partitions of the topic', positive, 64)
-  .option('--records <n>', 'groups: number of records to write', positive, 1_000_000)
-  .option('--session-timeout <ms>', 'groups: session timeout of the members', positive, SESSION_TIMEOUT_MS)
+  .option('--members <n>', 'groups: number of member processes', parsePositiveNumber, 8)
+  .option('--partitions <n>', 'groups: partitions of the topic', parsePositiveNumber, 64)
+  .option('--records <n>', 'groups: number of records to write', parsePositiveNumber, 1_000_000)
+  .option('--session-timeout <ms>', 'groups: session timeout of the members', parsePositiveNumber, SESSION_TIMEOUT_MS)
   .option(
     '--input <dir>',
     'groups: directory of .log files whose lines are the records; default: the flights of the demo',
@@ -137,9 +138,9 @@ async function main(): Promise<number> {
   const directory = resolve(flags.out)
   const log = (line: string): void => console.log(line)
   if (scenario === 'failover') return runFailover({ rounds: rounds ?? FAILOVER_ROUNDS, brokerCount, directory, log })
-  if (scenario === 'full-disk' && !hasOwnMounts()) {
+  if (scenario === 'full-disk' && !hasMountNamespace()) {
     const reason = whyNoSmallDisks()
-    if (reason === null) return await rerunWithOwnMounts()
+    if (reason === null) return await rerunInMountNamespace()
     log(`NO REAL DISKS: none can be mounted here (${reason}). The brokers' disks only simulate being full.`)
   }
   const seed = flags.seed ?? randomInt(2 ** 31)
@@ -156,20 +157,20 @@ async function main(): Promise<number> {
     directory,
     log,
   }
-  const own = { groups, queues, transactions, services }
-  const run = scenario in own ? own[scenario as keyof typeof own] : chaos
+  const scenarioRunners = { groups, queues, transactions, services }
+  const run = scenario in scenarioRunners ? scenarioRunners[scenario as keyof typeof scenarioRunners] : chaos
   const report = await run(flags, common)
   if (!report.valid) log(replayHint)
   else if (!flags.keep) await rm(directory, { recursive: true, force: true })
   return report.valid ? 0 : 1
 }
 
-function hasOwnMounts(): boolean {
+function hasMountNamespace(): boolean {
   return process.env[MOUNT_NAMESPACE_VARIABLE] === '1'
 }
 
 /** Reruns the same command with permission to mount disks that no other process sees. */
-async function rerunWithOwnMounts(): Promise<number> {
+async function rerunInMountNamespace(): Promise<number> {
   const env = { ...process.env, [MOUNT_NAMESPACE_VARIABLE]: '1' }
   const child = spawnWithSmallDisks([...process.execArgv, ...process.argv.slice(1)], { stdio: 'inherit', env })
   const [status] = await once(child, 'exit')
@@ -195,20 +196,20 @@ async function groups(flags: Flags, options: FaultRunOptions): Promise<FaultRunR
 }
 
 async function queues(_: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
-  const report = await runQueues({ ...options, ...QUEUE, healthTimeoutMs: GROUPS_HEALTH_TIMEOUT_MS })
+  const report = await runQueues({ ...options, ...QUEUE_OPTIONS, healthTimeoutMs: GROUPS_HEALTH_TIMEOUT_MS })
   console.log(renderQueueReport(report))
   return report
 }
 
 async function transactions({ clients: libraries }: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
   const healthTimeoutMs = GROUPS_HEALTH_TIMEOUT_MS
-  const report = await runTransactions({ ...options, ...TRANSACTIONS, libraries, healthTimeoutMs })
+  const report = await runTransactions({ ...options, ...TRANSACTION_OPTIONS, libraries, healthTimeoutMs })
   console.log(renderTransactionReport(report))
   return report
 }
 
 async function services({ rounds = SERVICE_KILLS }: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
-  const report = await runServices({ ...options, ...SERVICES, killCount: rounds })
+  const report = await runServices({ ...options, ...SERVICE_OPTIONS, killCount: rounds })
   console.log(renderServiceReport(report))
   return report
 }
@@ -219,7 +220,7 @@ async function services({ rounds = SERVICE_KILLS }: Flags, options: FaultRunOpti
  */
 async function chaos(flags: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
   const { scenario, lossy, rate, clients: libraries, rounds = POWER_LOSS_ROUNDS, idlePartitions = 0 } = flags
-  const own = {
+  const scenarioOptions = {
     chaos: { lossyChance: lossy ?? 0.3 },
     'power-loss': {
       faults: ['power-loss'],
@@ -227,41 +228,45 @@ async function chaos(flags: Flags, options: FaultRunOptions): Promise<FaultRunRe
       faultCount: rounds,
       durationMs: Number.POSITIVE_INFINITY,
     },
-    'full-disk': { faults: ['disks-fill'], lossyChance: 0, diskBytes: hasOwnMounts() ? diskBytesFor(flags) : null },
+    'full-disk': {
+      faults: ['disks-fill'],
+      lossyChance: 0,
+      diskBytes: hasMountNamespace() ? diskBytesFor(flags) : null,
+    },
     partitions: {
-      faults: options.faults ?? RESTARTS,
+      faults: options.faults ?? DEFAULT_PARTITIONS_FAULTS,
       lossyChance: lossy ?? 0,
       idlePartitionCount: flags.idlePartitions ?? IDLE_PARTITION_COUNT,
     },
   }[scenario as 'chaos' | 'power-loss' | 'full-disk' | 'partitions']
-  const report = await runChaos({ ...options, rate, libraries, idlePartitionCount: idlePartitions, ...own })
+  const report = await runChaos({ ...options, rate, libraries, idlePartitionCount: idlePartitions, ...scenarioOptions })
   console.log(renderReport(report))
   return report
 }
 
 /** Returns enough disk space for everything a run writes, plus the broker's low-space warning threshold. */
 function diskBytesFor({ rate, minutes }: Flags): number {
-  return Math.ceil(rate * (minutes + 1) * 60 * VALUE_BYTES + DISK_BYTES_MIN)
+  return Math.ceil(rate * (minutes + 1) * 60 * DISK_BYTES_PER_VALUE + DISK_BYTES_MIN)
 }
 
 function replayCommand(flags: Flags, seed: number): string {
   const { scenario, minutes, brokers, clients, rate, faults, rounds, lossy } = flags
   const { members, partitions, records, sessionTimeout, input, idlePartitions } = flags
   const groupFlags = { members, partitions, records, 'session-timeout': sessionTimeout, input }
-  const given = { scenario, seed, minutes, brokers, clients, rate, faults, rounds, lossy }
+  const commonFlags = { scenario, seed, minutes, brokers, clients, rate, faults, rounds, lossy }
   const scenarioFlags = scenario === 'groups' ? groupFlags : { 'idle-partitions': idlePartitions }
-  const all = Object.entries({ ...given, ...scenarioFlags })
+  const all = Object.entries({ ...commonFlags, ...scenarioFlags })
   return [
     'npm run chaos --',
     ...all.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`])),
   ].join(' ')
 }
 
-function list(kinds: object): string {
+function joinNames(kinds: object): string {
   return Object.keys(kinds).join(', ')
 }
 
-function libraryNames(text: string): readonly LibraryName[] {
+function parseLibraryNames(text: string): readonly LibraryName[] {
   return text.split(',').map((name) => {
     const known = LIBRARY_NAMES.find((each) => each === name)
     if (known === undefined) throw new InvalidArgumentError(`valid clients are ${LIBRARY_NAMES.join(', ')}`)
@@ -269,19 +274,19 @@ function libraryNames(text: string): readonly LibraryName[] {
   })
 }
 
-function nonNegativeInteger(text: string): number {
+function parseNonNegativeInteger(text: string): number {
   const value = Number(text)
   if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('must be a non-negative integer')
   return value
 }
 
-function positive(text: string): number {
+function parsePositiveNumber(text: string): number {
   const value = Number(text)
   if (!(value > 0)) throw new InvalidArgumentError('must be a positive number')
   return value
 }
 
-function fraction(text: string): number {
+function parseFraction(text: string): number {
   const value = Number(text)
   if (!(value >= 0 && value <= 1)) throw new InvalidArgumentError('must be a number from 0 to 1')
   return value

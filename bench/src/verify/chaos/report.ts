@@ -44,10 +44,10 @@ export function anomalyLines({ anomalies }: Verdict): string[] {
   })
 }
 
-function idleLine({ partitionCount, createMs, wokenCount, writeMs, readMs }: IdleReport): string {
+function idleLine({ partitionCount, createMs, randomWriteCount, writeMs, readMs }: IdleReport): string {
   const [created, written, read] = [createMs, writeMs, readMs].map((ms) => (ms / 1000).toFixed(1))
   return (
-    `${partitionCount} idle partitions created in ${created} s; ${wokenCount} records written to them under faults; ` +
+    `${partitionCount} idle partitions created in ${created} s; ${randomWriteCount} records written to them under faults; ` +
     `in the end a record written to each in ${written} s, and all read in ${read} s`
   )
 }
@@ -61,17 +61,17 @@ export function findingLines({ problems, valid, directory }: FaultRunReport): st
   return [...problems.map((problem) => `VIOLATION ${problem}`), verdict]
 }
 
-/** A row for each kind of fault: how often, and the longest time without a write. */
+/** Renders a row for each kind of fault, with its count, its longest write outages and its longest recovery. */
 function renderFaults({ faults, recoveriesMs }: ChaosReport): string {
   const names = [...new Set(faults.map(({ fault }) => fault))].sort()
   const rows = names.map((name) => {
-    const those = faults.filter(({ fault }) => fault === name)
+    const occurrences = faults.filter(({ fault }) => fault === name)
     const recoveries = recoveriesMs.filter(({ fault }) => fault === name).map(({ tookMs }) => tookMs)
     return [
       name,
-      those.length,
-      Math.round(Math.max(...those.map(({ overallMs }) => overallMs))),
-      Math.round(Math.max(...those.map(({ partitionMs }) => partitionMs))),
+      occurrences.length,
+      Math.round(Math.max(...occurrences.map(({ overallMs }) => overallMs))),
+      Math.round(Math.max(...occurrences.map(({ partitionMs }) => partitionMs))),
       recoveries.length === 0 ? '-' : Math.round(Math.max(...recoveries)),
       FAULTS_BY_NAME[name]?.text ?? '',
     ]

@@ -34,7 +34,7 @@ export interface ChaosOptions extends FaultRunOptions {
 }
 
 const RECORD_BYTES_MAX = 64 * 1024
-/** The consumer numbers in the history. */
+/** The numbers that identify the consumers in the history. */
 const READERS = [1, 2, 3]
 /**
  * Settings for runs with faults that destroy data. They scrub segments continuously, because a flipped bit must be
@@ -45,7 +45,7 @@ const TOPICS = [
   { name: 'alpha', partitionCount: 4, segmentBytes: 1024 * 1024 },
   { name: 'beta', partitionCount: 2, segmentBytes: 4 * 1024 * 1024 },
 ] as const
-/** All partitions, with their numbers in the history. */
+/** All partitions, each with the number that identifies it in the history. */
 const PARTITIONS = TOPICS.flatMap(({ name, partitionCount }) => partitionsOf(name, partitionCount)).map(
   (each, number) => ({ number, ...each }),
 )
@@ -68,7 +68,7 @@ class ChaosRun {
   readonly #options: ChaosOptions
   readonly #run: FaultRun
   readonly #history: HistoryFile
-  readonly #notes: Record<string, number> = {}
+  readonly #clientCounters: Record<string, number> = {}
   readonly #recoveriesMs: { readonly fault: string; readonly tookMs: number }[] = []
 
   constructor(options: ChaosOptions, run: FaultRun) {
@@ -82,19 +82,19 @@ class ChaosRun {
     const { faults, brokerCount, healthTimeoutMs } = this.#options
     await this.#createTopics()
     await using idle = await this.#createIdlePartitions()
-    await this.#recovered('start')
+    await this.#waitForRecovery('start')
     const [writers, readers] = await this.#startClients()
-    idle?.wake()
+    idle?.startRandomWrites()
     await run.injectFaults({
       names: chooseFaults(faults, brokerCount),
       kinds: FAULTS_BY_NAME,
       contextOf: (context) => context,
-      recovered: (after) => this.#recovered(after),
+      waitForRecovery: (after) => this.#waitForRecovery(after),
       history: this.#history,
     })
     run.log('healing')
     await run.cluster.heal()
-    await this.#recovered('the last fault')
+    await this.#waitForRecovery('the last fault')
     await this.#stopClients(writers)
     const idleReport = idle === null ? null : await this.#finishIdle(idle)
     run.log('final reads')
@@ -148,13 +148,13 @@ class ChaosRun {
       return { producer: number, acks, rate, deliveryTimeoutMs, valueBytesMin: 32, valueBytesMax: 1024 }
     }
     // Values of the producer with the short timeout may have an unknown outcome; the others must never fail.
-    const groups = [
+    const producersByProcess = [
       [producer(1, 120_000), producer(2, 120_000)],
       [producer(3, 2000), producer(4, 120_000, libraryOf(1) === 'stratalog' ? 'leader' : 'all')],
     ]
     const common = { partitions: PARTITIONS, recordBytesMax: RECORD_BYTES_MAX }
     const writers = await Promise.all(
-      groups.map((producers, index) =>
+      producersByProcess.map((producers, index) =>
         this.#run.startClient(`writer-${index + 1}`, {
           kind: 'produce',
           library: libraryOf(index),
@@ -175,8 +175,8 @@ class ChaosRun {
     return [writers, await Promise.all(readers)]
   }
 
-  async #recovered(after: string): Promise<void> {
-    const { isHealthy, tookMs } = await this.#run.clusterRecovered(after)
+  async #waitForRecovery(after: string): Promise<void> {
+    const { isHealthy, tookMs } = await this.#run.waitForClusterRecovery(after)
     if (isHealthy) this.#recoveriesMs.push({ fault: after, tookMs })
   }
 
@@ -194,7 +194,7 @@ class ChaosRun {
     for (const client of clients) {
       await this.#run.attempt(`stopping ${client.name}`, async () => {
         for (const [name, count] of Object.entries(await client.stop())) {
-          this.#notes[name] = (this.#notes[name] ?? 0) + count
+          this.#clientCounters[name] = (this.#clientCounters[name] ?? 0) + count
         }
       })
     }
@@ -218,7 +218,7 @@ class ChaosRun {
     }
     const report: FaultRunReport = this.#run.report(verdict.valid)
     if (!report.valid) await cluster.keepDisks()
-    const found = { verdict, faults, recoveriesMs: this.#recoveriesMs, notes: this.#notes }
+    const found = { verdict, faults, recoveriesMs: this.#recoveriesMs, notes: this.#clientCounters }
     return { ...report, ...found, comparedBatches, comparedBytes }
   }
 }

@@ -32,19 +32,19 @@ export function parseArguments(argv: readonly string[], randomSeed: () => number
     throw new Error(`${error instanceof Error ? error.message : error}\n${USAGE}`)
   }
   const { seed, minutes, inputs, input } = parsed.values
-  const inputCount = inputs === undefined ? Number.POSITIVE_INFINITY : count('--inputs', inputs)
+  const inputCount = inputs === undefined ? Number.POSITIVE_INFINITY : parseCount('--inputs', inputs)
   const limitMinutes = minutes === undefined ? (inputs === undefined ? 1 : Number.POSITIVE_INFINITY) : Number(minutes)
   if (!(limitMinutes > 0)) throw new Error(`--minutes is ${minutes}; it must be a number above 0\n${USAGE}`)
   return {
-    seed: seed === undefined ? randomSeed() : count('--seed', seed),
+    seed: seed === undefined ? randomSeed() : parseCount('--seed', seed),
     inputCount,
     minutes: limitMinutes,
     targets: parsed.positionals,
-    inputIndex: input === undefined ? null : count('--input', input),
+    inputIndex: input === undefined ? null : parseCount('--input', input),
   }
 }
 
-function count(option: string, text: string): number {
+function parseCount(option: string, text: string): number {
   const value = Number(text)
   if (text.trim() !== '' && Number.isSafeInteger(value) && value >= 0) return value
   throw new Error(`${option} is ${text}; it must be a whole number\n${USAGE}`)

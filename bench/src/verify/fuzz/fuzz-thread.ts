@@ -13,15 +13,15 @@ const POLL_INTERVAL_MS = 500
 const HEAP_MB_MAX = 256
 
 export class FuzzThread {
-  readonly #current = new Float64Array(new SharedArrayBuffer(8))
+  readonly #currentInputIndex = new Float64Array(new SharedArrayBuffer(8))
   #worker: Worker | null = null
 
   /** Runs a range of inputs. If an input terminates the thread, a new thread continues with the next one. */
   async run(range: FuzzRange): Promise<FuzzTally> {
-    const end = range.fromIndex + range.count
+    const endIndex = range.fromIndex + range.count
     const tallies: FuzzTally[] = []
-    for (let fromIndex = range.fromIndex; fromIndex < end; ) {
-      const part = await this.#run({ ...range, fromIndex, count: end - fromIndex })
+    for (let fromIndex = range.fromIndex; fromIndex < endIndex; ) {
+      const part = await this.#run({ ...range, fromIndex, count: endIndex - fromIndex })
       tallies.push(part)
       fromIndex += part.inputCount
     }
@@ -42,54 +42,54 @@ export class FuzzThread {
   }
 
   #run(range: FuzzRange): Promise<FuzzTally> {
-    this.#current[0] = -1
+    this.#currentInputIndex[0] = -1
     this.#worker ??= new Worker(new URL(import.meta.url), {
-      workerData: this.#current,
+      workerData: this.#currentInputIndex,
       resourceLimits: { maxOldGenerationSizeMb: HEAP_MB_MAX },
     })
     const worker = this.#worker
     return new Promise((resolve, reject) => {
-      let seen = -1
-      let seenMs = performance.now()
+      let lastInputIndex = -1
+      let lastProgressMs = performance.now()
       const timer = setInterval(() => {
-        const inputIndex = this.#current[0]!
-        if (inputIndex !== seen) {
-          seen = inputIndex
-          seenMs = performance.now()
-        } else if (inputIndex >= 0 && performance.now() - seenMs > INPUT_MS_MAX) {
-          end({ kind: 'hang', text: `not finished after ${INPUT_MS_MAX} ms` })
+        const inputIndex = this.#currentInputIndex[0]!
+        if (inputIndex !== lastInputIndex) {
+          lastInputIndex = inputIndex
+          lastProgressMs = performance.now()
+        } else if (inputIndex >= 0 && performance.now() - lastProgressMs > INPUT_MS_MAX) {
+          reportThreadFailure({ kind: 'hang', text: `not finished after ${INPUT_MS_MAX} ms` })
         }
       }, POLL_INTERVAL_MS)
-      const settle = (tally: FuzzTally): void => {
+      const finishRange = (tally: FuzzTally): void => {
         clearInterval(timer)
-        worker.off('message', settle).off('error', fail)
+        worker.off('message', finishRange).off('error', onWorkerError)
         resolve(tally)
       }
       /**
        * Handles a thread failure, and attributes it to the last input that the thread started. The thread's counts are
        * lost, except for the number of inputs.
        */
-      const end = ({ kind, text }: Pick<FuzzFinding, 'kind' | 'text'>): void => {
-        const inputIndex = Math.max(range.fromIndex, this.#current[0]!)
+      const reportThreadFailure = ({ kind, text }: Pick<FuzzFinding, 'kind' | 'text'>): void => {
+        const inputIndex = Math.max(range.fromIndex, this.#currentInputIndex[0]!)
         this.#worker = null
         void worker.terminate()
         const findings = [{ target: range.target, inputIndex, kind, text }]
-        settle({ inputCount: inputIndex + 1 - range.fromIndex, parsedCount: 0, findings })
+        finishRange({ inputCount: inputIndex + 1 - range.fromIndex, parsedCount: 0, findings })
       }
-      const fail = (error: Error & { code?: string }): void => {
-        if (this.#current[0] === -1) {
+      const onWorkerError = (error: Error & { code?: string }): void => {
+        if (this.#currentInputIndex[0] === -1) {
           // Not caused by an input: creating the samples or loading the code failed.
           clearInterval(timer)
           reject(error)
           return
         }
         const isMemory = error.code === 'ERR_WORKER_OUT_OF_MEMORY'
-        end({
+        reportThreadFailure({
           kind: isMemory ? 'memory' : 'error',
           text: isMemory ? `over ${HEAP_MB_MAX} MB of heap` : String(error.stack),
         })
       }
-      worker.on('message', settle).on('error', fail)
+      worker.on('message', finishRange).on('error', onWorkerError)
       worker.postMessage(range)
     })
   }

@@ -1,4 +1,4 @@
-/** `npm run fuzz`: bad input for every parser; exits with 1 if there is a finding. */
+/** `npm run fuzz`: feeds malformed input to every parser, and exits with 1 if there is a finding. */
 import { randomInt } from 'node:crypto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { type FuzzArguments, parseArguments } from './arguments.ts'
@@ -6,7 +6,7 @@ import { FuzzThread } from './fuzz-thread.ts'
 import { type FuzzFinding, inputOf, runInputs } from './run-inputs.ts'
 import { FUZZ_TARGETS } from './targets.ts'
 
-const TURN_INPUT_COUNT = 20_000
+const INPUTS_PER_TARGET_PASS = 20_000
 const PROGRESS_EVERY_MS = 30_000
 
 interface Totals {
@@ -30,15 +30,15 @@ async function runMany(args: FuzzArguments, targets: readonly FuzzTarget[]): Pro
   const thread = new FuzzThread()
   const endMs = performance.now() + args.minutes * 60_000
   let printedMs = performance.now()
-  let left = args.inputCount
+  let remainingInputs = args.inputCount
   console.log(`seed ${args.seed}, ${targets.length} parsers`)
-  while (left > 0 && performance.now() < endMs) {
+  while (remainingInputs > 0 && performance.now() < endMs) {
     for (const { name, weight = 1 } of targets) {
-      const count = Math.min(left, Math.ceil(TURN_INPUT_COUNT / weight))
+      const count = Math.min(remainingInputs, Math.ceil(INPUTS_PER_TARGET_PASS / weight))
       if (count === 0 || performance.now() >= endMs) break
       const total = totals.get(name)!
       const tally = await thread.run({ seed: args.seed, target: name, fromIndex: total.inputCount, count })
-      left -= count
+      remainingInputs -= count
       total.inputCount += count
       total.parsedCount += tally.parsedCount
       for (const finding of tally.findings) recordFinding(total, finding, args.seed)
@@ -71,9 +71,9 @@ function printTotals(totals: ReadonlyMap<string, Totals>): number {
   let findingCount = 0
   for (const [name, { inputCount, parsedCount, findings }] of totals) {
     findingCount += findings.size
-    const share = inputCount === 0 ? 0 : Math.round((100 * parsedCount) / inputCount)
+    const parsedPercent = inputCount === 0 ? 0 : Math.round((100 * parsedCount) / inputCount)
     const found = findings.size === 0 ? '' : `, ${findings.size} FINDINGS`
-    console.log(`${name.padEnd(28)} ${String(inputCount).padStart(10)} inputs, ${share} % parsed${found}`)
+    console.log(`${name.padEnd(28)} ${String(inputCount).padStart(10)} inputs, ${parsedPercent} % parsed${found}`)
   }
   console.log(`${sum(totals, 'inputCount')} inputs, ${findingCount} findings`)
   return findingCount === 0 ? 0 : 1

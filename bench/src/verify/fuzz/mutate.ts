@@ -9,8 +9,10 @@ import type { Random } from './random.ts'
 const RANDOM_BYTES_MAX = 300
 const MUTATION_COUNT_MAX = 4
 const PIECE_BYTES_MAX = 64
-const LIMITS = [0, 1, -1, 2, 0x7f, 0x80, 0xff, 0x7fff, 0x8000, 0xffff, 0x7fff_ffff, -0x8000_0000, 0x1000_0000] as const
-const TEXTS = [
+const BOUNDARY_VALUES = [
+  0, 1, -1, 2, 0x7f, 0x80, 0xff, 0x7fff, 0x8000, 0xffff, 0x7fff_ffff, -0x8000_0000, 0x1000_0000,
+] as const
+const REPLACEMENT_TEXTS = [
   ...['0', '-1', '1.5', '1e400', '-0', '2147483648', '4294967296', '9007199254740993', '99999999999999999999'],
   ...['null', 'true', '""', '"x"', '[]', '{}', '[null]', '{"__proto__":1}', '"\\ud800"', ' ', '\n', '\0', '\u00fc'],
 ] as const
@@ -21,8 +23,8 @@ const MUTATIONS: readonly Mutation[] = [
   flipBit,
   flipBit,
   writeByte,
-  writeLimit,
-  writeLimit,
+  writeBoundaryValue,
+  writeBoundaryValue,
   cutOut,
   repeat,
   insertNoise,
@@ -60,11 +62,11 @@ function writeByte(random: Random, bytes: Buffer): Buffer {
 }
 
 /** Writes a boundary value of 2, 4 or 8 bytes, in either byte order. */
-function writeLimit(random: Random, bytes: Buffer): Buffer {
+function writeBoundaryValue(random: Random, bytes: Buffer): Buffer {
   const width = [2, 4, 8][random(3)]!
   if (bytes.length < width) return bytes
   const at = random(bytes.length - width + 1)
-  const value = LIMITS[random(LIMITS.length)]!
+  const value = BOUNDARY_VALUES[random(BOUNDARY_VALUES.length)]!
   const isLittle = random(2) === 0
   const number = Buffer.alloc(8, value < 0 ? 0xff : 0)
   number.writeInt32BE(value | 0, 4)
@@ -102,7 +104,7 @@ function replaceNumber(random: Random, bytes: Buffer): Buffer {
   while (start < bytes.length && !isDigit(start)) start++
   let end = start
   while (end < bytes.length && isDigit(end)) end++
-  return start === end ? flipBit(random, bytes) : replaced(random, bytes, start, end)
+  return start === end ? flipBit(random, bytes) : replaceRangeWithText(random, bytes, start, end)
 }
 
 /** Replaces the text between two JSON separators. */
@@ -113,10 +115,10 @@ function replaceValue(random: Random, bytes: Buffer): Buffer {
   if (start === bytes.length) return flipBit(random, bytes)
   let end = start + 1
   while (end < bytes.length && !isSeparator(end)) end++
-  return replaced(random, bytes, start + 1, end)
+  return replaceRangeWithText(random, bytes, start + 1, end)
 }
 
-function replaced(random: Random, bytes: Buffer, start: number, end: number): Buffer {
-  const text = Buffer.from(TEXTS[random(TEXTS.length)]!)
+function replaceRangeWithText(random: Random, bytes: Buffer, start: number, end: number): Buffer {
+  const text = Buffer.from(REPLACEMENT_TEXTS[random(REPLACEMENT_TEXTS.length)]!)
   return Buffer.concat([bytes.subarray(0, start), text, bytes.subarray(end)])
 }

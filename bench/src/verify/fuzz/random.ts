@@ -3,7 +3,7 @@
 /** Returns an integer in [0, below). */
 export type Random = (below: number) => number
 
-/** Mulberry32. Source: Tommy Ettinger's generator of 32 bits of state. */
+/** Creates a Mulberry32 generator (by Tommy Ettinger), which has 32 bits of state. */
 export function randomFrom(seed: number): Random {
   let state = seed | 0
   return (below) => {
@@ -14,7 +14,7 @@ export function randomFrom(seed: number): Random {
   }
 }
 
-/** The generator of one input, independent of those before it. */
+/** Creates the generator for one input. It does not depend on earlier inputs, so that any input can be replayed. */
 export function randomOf(seed: number, target: string, inputIndex: number): Random {
   let hash = 0x811c_9dc5
   for (const text of [String(seed), target, String(inputIndex)]) {

@@ -70,23 +70,23 @@ export async function runInputs(
   return { inputCount: count, parsedCount, findings }
 }
 
-const counted = { bytes: 0 }
+const allocated = { bytes: 0 }
 let isCounting = false
 
 /** Counts the bytes of all Buffers that this thread creates from now on. */
 function countBuffers(): { bytes: number } {
-  if (isCounting) return counted
+  if (isCounting) return allocated
   isCounting = true
   for (const name of ['alloc', 'allocUnsafe', 'allocUnsafeSlow'] as const) {
-    const make = Buffer[name] as (size: number, ...rest: unknown[]) => Buffer
+    const allocate = Buffer[name] as (size: number, ...rest: unknown[]) => Buffer
     Object.defineProperty(Buffer, name, {
       value: (size: number, ...rest: unknown[]) => {
-        counted.bytes += size
-        return make(size, ...rest)
+        allocated.bytes += size
+        return allocate(size, ...rest)
       },
     })
   }
-  return counted
+  return allocated
 }
 
 function textOf(error: unknown): string {

@@ -5,17 +5,17 @@ import type { PartitionLedger } from './partition-ledger.ts'
 interface Gap {
   readonly from: number
   readonly to: number
-  readonly isInternal: boolean
+  readonly isWithinBatch: boolean
 }
 
-/** Keeps all offset gaps in memory. They are rare: control batches cause one or two for each leader change. */
+/** Keeps all offset gaps in memory. Gaps are rare: control batches cause one or two for each leader change. */
 export class ConsumerTracker {
   readonly #consumer: number
   readonly #partition: PartitionLedger
   readonly #anomalies: AnomalyLedger
   readonly #gaps: Gap[] = []
   /** Last offset read; null = any offset may come next. */
-  #last: number | null = null
+  #lastOffset: number | null = null
 
   constructor(consumer: number, partition: PartitionLedger, anomalies: AnomalyLedger) {
     this.#consumer = consumer
@@ -25,28 +25,28 @@ export class ConsumerTracker {
 
   /** Sets the offset at which the next read must begin; -1 allows any. */
   seek(offset: number): void {
-    this.#last = offset < 0 ? null : offset - 1
+    this.#lastOffset = offset < 0 ? null : offset - 1
   }
 
-  /** @param isInternal whether the previous offset was in the same batch */
-  read(offset: number, isInternal: boolean): void {
-    const last = this.#last
+  /** @param isWithinBatch whether the previous offset was in the same batch */
+  read(offset: number, isWithinBatch: boolean): void {
+    const last = this.#lastOffset
     if (last !== null && offset <= last) {
       this.#anomalies.add(
-        isInternal ? 'int-nonmonotonic-poll' : 'nonmonotonic-poll',
+        isWithinBatch ? 'int-nonmonotonic-poll' : 'nonmonotonic-poll',
         () => `${this.#name()} read offset ${offset} after ${last}`,
       )
-    } else if (last !== null && offset > last + 1) this.#gaps.push({ from: last, to: offset, isInternal })
-    this.#last = offset
+    } else if (last !== null && offset > last + 1) this.#gaps.push({ from: last, to: offset, isWithinBatch })
+    this.#lastOffset = offset
   }
 
-  /** Checks, once all values are known, whether one of them lies in a gap. */
+  /** Reports the gaps that contain a value. Call this once all values are known. */
   finish(): void {
-    for (const { from, to, isInternal } of this.#gaps) {
+    for (const { from, to, isWithinBatch } of this.#gaps) {
       const skipped = this.#partition.valueBetween(from, to)
       if (skipped === null) continue
       this.#anomalies.add(
-        isInternal ? 'int-poll-skip' : 'poll-skip',
+        isWithinBatch ? 'int-poll-skip' : 'poll-skip',
         () => `${this.#name()} went from offset ${from} to ${to}, and ${skipped} holds a value`,
       )
     }

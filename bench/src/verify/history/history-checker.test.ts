@@ -5,8 +5,8 @@ import type { AnomalyKind } from './anomaly.ts'
 import { HistoryChecker } from './history-checker.ts'
 import type { HistoryEvent, ValueRun } from './history-event.ts'
 import { HistoryFormatError } from './history-event.ts'
-import { check, kinds, type Untimed, verdictOf } from './test/check-events.ts'
-import { NUMBERS, randomHistory } from './test/random-history.ts'
+import { check, illegalKinds, type Untimed, verdictOf } from './test/check-events.ts'
+import { randomHistory, UNIFORM_NUMBERS } from './test/random-history.ts'
 
 const values = (producer: number, first: number, count: number) => ({ producer, partition: 0, first, count })
 const invoke = (producer: number, first: number, count = 1) =>
@@ -162,12 +162,12 @@ const VIOLATIONS: Record<string, { readonly kind: AnomalyKind; readonly events: 
 
 for (const [title, { kind, events }] of Object.entries(VIOLATIONS)) {
   test(`${kind}: ${title}`, () => {
-    assert.deepEqual(kinds(check(events)), [kind])
+    assert.deepEqual(illegalKinds(check(events)), [kind])
   })
 }
 
 test('zero-offset: offset 0 for a value sent after a later offset was acknowledged', () => {
-  const found = kinds(check([...sent(1, 0, 4), ...sent(2, 0, 0), poll(0, [0, 2, 0, 1], [4, 1, 0, 1])]))
+  const found = illegalKinds(check([...sent(1, 0, 4), ...sent(2, 0, 0), poll(0, [0, 2, 0, 1], [4, 1, 0, 1])]))
   // It also lies below the known offsets: at offset 0 the two anomalies coincide.
   assert.deepEqual(found, ['realtime-order', 'zero-offset'])
 })
@@ -176,7 +176,7 @@ test('a value that was sent again may be acknowledged after a later one', () => 
   const sentByOther = sent(2, 0, 2)
   const late = [invoke(1, 2), ok(1, 1, 1), ok(1, 0, 0), ok(1, 2, 3)]
   const read = poll(0, [0, 1, 0, 2], [2, 2, 0, 1], [3, 1, 2, 1])
-  assert.deepEqual(kinds(check([invoke(1, 0), invoke(1, 1), ...sentByOther, ...late, read])), [])
+  assert.deepEqual(illegalKinds(check([invoke(1, 0), invoke(1, 1), ...sentByOther, ...late, read])), [])
 })
 
 test('gaps without values, seeks and values of unknown outcome are no anomalies', () => {
@@ -296,9 +296,9 @@ const SHAPE = { producers: 3, partitions: 2, consumers: 3, steps: 120 }
 
 test('random valid histories pass', () => {
   fc.assert(
-    fc.property(NUMBERS, (numbers) => {
+    fc.property(UNIFORM_NUMBERS, (numbers) => {
       const events = randomHistory(() => numbers.next().value, SHAPE)
-      assert.deepEqual(kinds(verdictOf(events)), [])
+      assert.deepEqual(illegalKinds(verdictOf(events)), [])
     }),
     { numRuns: 60 },
   )
@@ -307,7 +307,7 @@ test('random valid histories pass', () => {
 for (const [title, mutate] of Object.entries(MUTATIONS)) {
   test(`random histories are caught when ${title}`, () => {
     fc.assert(
-      fc.property(NUMBERS, (numbers) => {
+      fc.property(UNIFORM_NUMBERS, (numbers) => {
         const random = (): number => numbers.next().value
         const events = randomHistory(random, SHAPE)
         fc.pre(mutate(events, (items) => items[Math.floor(random() * items.length)]))

@@ -1,8 +1,8 @@
 /**
  * Checks a history with the applicable checks of Jepsen's Kafka workload and our own. anomaly.ts lists them all.
  *
- * Events come in order of time over all clients (merge-events.ts). Checks that need the whole log wait for `finish`.
- * Memory grows with values, about 25 bytes each.
+ * The events of all clients must be added in time order (see merge-events.ts). Checks that need the whole log run in
+ * `finish`. Memory use is about 25 bytes per value.
  */
 import { type AnomalyCount, AnomalyLedger } from './anomaly.ts'
 import { ConsumerTracker } from './consumer-tracker.ts'
@@ -64,23 +64,23 @@ export class HistoryChecker {
         break
       }
       case 'commit':
-        this.#transactions.commit(event)
+        this.#transactions.recordCommitRequest(event)
         break
       case 'ended':
-        this.#transactions.ended(event)
+        this.#transactions.recordOutcome(event)
         break
       case 'group-offset':
         this.#groupOffsets.push(event)
         break
       case 'ok':
-        this.#ok(event)
+        this.#onAcknowledged(event)
         break
       case 'fail':
       case 'info':
-        this.#unacknowledged(event)
+        this.#onUnacknowledged(event)
         break
       case 'poll':
-        this.#poll(event)
+        this.#onPoll(event)
         break
       case 'strange':
       case 'refused':
@@ -93,12 +93,15 @@ export class HistoryChecker {
         this.#trackerOf(event.consumer, event.partition).seek(event.offset)
         break
       case 'ask': {
-        const { highest, highestLeader } = this.#partition(event.partition)
-        this.#endOffsetRequests.set(`${event.asker}/${event.partition}`, { offset: highest, leader: highestLeader })
+        const { highestOffset, highestOffsetEpoch } = this.#partition(event.partition)
+        this.#endOffsetRequests.set(`${event.asker}/${event.partition}`, {
+          offset: highestOffset,
+          leader: highestOffsetEpoch,
+        })
         break
       }
       case 'bounds':
-        this.#bounds(event)
+        this.#onBounds(event)
         break
       case 'final':
         this.#partition(event.partition).finalEnd = event.visibleEnd
@@ -137,7 +140,7 @@ export class HistoryChecker {
     }
   }
 
-  #ok(event: OkEvent): void {
+  #onAcknowledged(event: OkEvent): void {
     const { producer, partition, first, count, offset, acks, durability } = event
     const writer = this.#writer(producer, partition)
     if (acks !== 'all') {
@@ -155,34 +158,34 @@ export class HistoryChecker {
       writer.ok(first + index, offset < 0 ? -1 : offset + index, event.leader ?? Number.POSITIVE_INFINITY)
     writer.dropCompleted()
     const ledger = this.#partition(partition)
-    if (offset + count > 1) ledger.firstLaterOkMs = Math.min(ledger.firstLaterOkMs, event.at)
+    if (offset + count > 1) ledger.firstNonZeroAckMs = Math.min(ledger.firstNonZeroAckMs, event.at)
   }
 
-  #unacknowledged(event: UnacknowledgedEvent): void {
+  #onUnacknowledged(event: UnacknowledgedEvent): void {
     const writer = this.#writer(event.producer, event.partition)
     const end = event.first + event.count
     for (let sequence = event.first; sequence < end; sequence++) writer[event.kind](sequence)
     writer.dropCompleted()
   }
 
-  #poll(event: PollEvent): void {
+  #onPoll(event: PollEvent): void {
     const partition = this.#partition(event.partition)
     const tracker = this.#trackerOf(event.consumer, event.partition)
-    const by = `consumer ${event.consumer}`
-    let isInternal = false
+    const readerName = `consumer ${event.consumer}`
+    let isWithinBatch = false
     for (const [offset, producer, first, count] of event.runs) {
       const writer = this.#writer(producer, event.partition)
       for (let index = 0; index < count; index++) {
-        tracker.read(offset + index, isInternal)
-        isInternal = true
-        writer.read(first + index, offset + index, event.leader ?? Number.POSITIVE_INFINITY, by)
+        tracker.read(offset + index, isWithinBatch)
+        isWithinBatch = true
+        writer.read(first + index, offset + index, event.leader ?? Number.POSITIVE_INFINITY, readerName)
         partition.recordRead(offset + index, event.epoch)
       }
       this.#readCount += count
     }
   }
 
-  #bounds(event: BoundsEvent): void {
+  #onBounds(event: BoundsEvent): void {
     const { partition, asker, epoch = Number.POSITIVE_INFINITY, visibleEnd, highWatermark, logStart } = event
     const known = this.#endOffsetRequests.get(`${asker}/${partition}`)
     if (known === undefined)

@@ -1,5 +1,6 @@
 /**
- * The history of a run: what clients did and saw, one event per line (NDJSON), each client's in the order of its clock.
+ * The history of a run records what clients did and saw, with one event per line (NDJSON). Each client's events are in
+ * time order.
  *
  * A value is identified by (producer, partition, sequence). Producers number their values per partition from 0, so
  * consecutive sends, acknowledgements and reads can be one event with a count. `at` is in milliseconds of the host's
@@ -37,7 +38,7 @@ export interface OkEvent extends Values {
   readonly offset: number
   /** Only values acknowledged with `all` are guaranteed to survive. */
   readonly acks: 'all' | 'leader'
-  /** Unset where the protocol does not report it. */
+  /** The durability level of the write. Unset if the protocol does not report it. */
   readonly durability?: string
   /** Epoch of the leader that responded, if known. */
   readonly leader?: number
@@ -56,10 +57,11 @@ interface ConsumerEvent extends PartitionEvent {
   readonly consumer: number
 }
 
+/** A consumer received a batch, which was written in leader epoch `epoch`. */
 export interface PollEvent extends ConsumerEvent {
   readonly kind: 'poll'
   readonly epoch: number
-  /** Epoch of the leader that served it, if known. */
+  /** Epoch of the leader that served the batch, if known. */
   readonly leader?: number
   readonly runs: readonly ValueRun[]
 }
@@ -74,7 +76,7 @@ export interface FaultyReadEvent extends ConsumerEvent {
   readonly reason: string
 }
 
-/** A consumer was assigned or sought: its next poll begins at `offset` (-1: any offset). */
+/** After an assignment or a seek, the consumer's next poll must begin at `offset` (-1: any offset). */
 export interface SeekEvent extends ConsumerEvent {
   readonly kind: 'place'
   readonly offset: number
@@ -83,6 +85,7 @@ export interface SeekEvent extends ConsumerEvent {
 /** A client is about to request the partition's end offset from the leader. */
 export interface BoundsRequestEvent extends PartitionEvent {
   readonly kind: 'ask'
+  /** The number of the requesting client. */
   readonly asker: number
 }
 
@@ -90,7 +93,7 @@ export interface BoundsRequestEvent extends PartitionEvent {
 export interface BoundsEvent extends PartitionEvent {
   readonly kind: 'bounds'
   readonly asker: number
-  /** Epoch of the leader that responded, if known: a leader that was replaced may report an earlier end. */
+  /** Epoch of the leader that responded, if known. A deposed leader may report an earlier end. */
   readonly epoch?: number
   readonly logStart: number
   readonly visibleEnd: number
@@ -119,7 +122,7 @@ export type OffsetRange = readonly [partition: number, first: number, end: numbe
  */
 export interface CommitEvent extends TransactionEvent {
   readonly kind: 'commit'
-  /** The offset ranges that it has read, each up to the next offset to read. */
+  /** The offset ranges that the transaction has read, each up to the next offset to read. */
   readonly reads: readonly OffsetRange[]
   /** The consumer group that processed these records in the transaction, or null. */
   readonly group: string | null
@@ -169,15 +172,15 @@ export class HistoryFormatError extends Error {
   override readonly name = 'HistoryFormatError'
 }
 
-const VALUES = ['producer', 'partition', 'first', 'count'] as const
-const TRANSACTION = ['producer', 'transaction'] as const
+const VALUE_FIELDS = ['producer', 'partition', 'first', 'count'] as const
+const TRANSACTION_FIELDS = ['producer', 'transaction'] as const
 
 /** Numeric fields of each kind, all required. */
-const NUMBERS: { readonly [Kind in HistoryEvent['kind']]: readonly string[] } = {
-  invoke: VALUES,
-  ok: [...VALUES, 'offset'],
-  fail: VALUES,
-  info: VALUES,
+const NUMERIC_FIELDS: { readonly [Kind in HistoryEvent['kind']]: readonly string[] } = {
+  invoke: VALUE_FIELDS,
+  ok: [...VALUE_FIELDS, 'offset'],
+  fail: VALUE_FIELDS,
+  info: VALUE_FIELDS,
   poll: ['consumer', 'partition', 'epoch'],
   strange: ['consumer', 'partition', 'offset'],
   refused: ['consumer', 'partition', 'offset'],
@@ -185,14 +188,16 @@ const NUMBERS: { readonly [Kind in HistoryEvent['kind']]: readonly string[] } = 
   ask: ['asker', 'partition'],
   bounds: ['asker', 'partition', 'logStart', 'visibleEnd', 'highWatermark'],
   final: ['partition', 'visibleEnd', 'highWatermark'],
-  commit: TRANSACTION,
-  ended: TRANSACTION,
+  commit: TRANSACTION_FIELDS,
+  ended: TRANSACTION_FIELDS,
   'group-offset': ['partition', 'offset'],
   fault: ['id'],
 }
 
 /** Fields that are lists of tuples of numbers, and how many numbers each has. */
-const LISTS: { readonly [Kind in HistoryEvent['kind']]?: { readonly name: string; readonly length: number } } = {
+const TUPLE_LIST_FIELDS: {
+  readonly [Kind in HistoryEvent['kind']]?: { readonly name: string; readonly length: number }
+} = {
   poll: { name: 'runs', length: 4 },
   commit: { name: 'reads', length: 3 },
 }
@@ -204,19 +209,19 @@ export function parseEvent(line: string): HistoryEvent {
   } catch {
     throw new HistoryFormatError(`not JSON: ${line.slice(0, 200)}`)
   }
-  const numbers = NUMBERS[event['kind'] as HistoryEvent['kind']]
+  const numbers = NUMERIC_FIELDS[event['kind'] as HistoryEvent['kind']]
   if (numbers === undefined) throw new HistoryFormatError(`unknown kind: ${line.slice(0, 200)}`)
   for (const name of ['at', ...numbers]) {
     if (typeof event[name] !== 'number') throw new HistoryFormatError(`${name} is missing: ${line.slice(0, 200)}`)
   }
-  const list = LISTS[event['kind'] as HistoryEvent['kind']]
-  if (list !== undefined && !isTuples(event[list.name], list.length)) {
+  const list = TUPLE_LIST_FIELDS[event['kind'] as HistoryEvent['kind']]
+  if (list !== undefined && !isTupleList(event[list.name], list.length)) {
     throw new HistoryFormatError(`${list.name} are wrong: ${line.slice(0, 200)}`)
   }
   return event as unknown as HistoryEvent
 }
 
-function isTuples(list: unknown, length: number): boolean {
+function isTupleList(list: unknown, length: number): boolean {
   return (
     Array.isArray(list) &&
     list.every((tuple) => {

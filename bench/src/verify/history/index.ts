@@ -1,4 +1,4 @@
-/** The history format of failure runs, and its checker. The chaos suite and the broker simulation both use them. */
+/** The history format of fault-injection runs and its checker, shared by the chaos suite and the broker simulation. */
 export { ANOMALIES, type AnomalyCount, type AnomalyKind } from './anomaly.ts'
 export { HistoryChecker, type HistoryTotals, type Verdict } from './history-checker.ts'
 export {

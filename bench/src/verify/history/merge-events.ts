@@ -10,14 +10,14 @@ export async function* mergeEvents(inputs: readonly AsyncIterable<HistoryEvent>[
     if (done !== true) heads.push({ iterator, event: value })
   }
   while (heads.length > 0) {
-    let least = 0
+    let earliestIndex = 0
     for (let index = 1; index < heads.length; index++) {
-      if (heads[index]!.event.at < heads[least]!.event.at) least = index
+      if (heads[index]!.event.at < heads[earliestIndex]!.event.at) earliestIndex = index
     }
-    const head = heads[least]!
+    const head = heads[earliestIndex]!
     yield head.event
     const { done, value } = await head.iterator.next()
-    if (done === true) heads.splice(least, 1)
+    if (done === true) heads.splice(earliestIndex, 1)
     else head.event = value
   }
 }

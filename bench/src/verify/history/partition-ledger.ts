@@ -13,14 +13,15 @@ export class PartitionLedger {
   readonly #anomalies: AnomalyLedger
   readonly #producers = new ChunkedNumbers(NO_PRODUCER)
   readonly #sequences = new ChunkedNumbers(0)
-  /** Leader epoch plus one; 0 = not read yet. */
+  /** The leader epoch of each offset, plus one. 0 means that the offset has not been read yet. */
   readonly #epochs = new ChunkedNumbers(0)
   /** Highest offset that was read or acknowledged with `acks=all`; -1 if there is none. */
-  #highest = -1
-  #highestLeader = 0
+  #highestOffset = -1
+  #highestOffsetEpoch = 0
   #highestRead = -1
   /** When an offset above 0 was first acknowledged, in ms. */
-  firstLaterOkMs: number = Number.POSITIVE_INFINITY
+  firstNonZeroAckMs: number = Number.POSITIVE_INFINITY
+  /** The visible end after all faults and writes have stopped; null if unknown. */
   finalEnd: number | null = null
 
   constructor(partition: number, anomalies: AnomalyLedger) {
@@ -28,17 +29,17 @@ export class PartitionLedger {
     this.#anomalies = anomalies
   }
 
-  get highest(): number {
-    return this.#highest
+  get highestOffset(): number {
+    return this.#highestOffset
   }
 
   /**
-   * Lowest epoch of a leader that reported {@link highest}, or infinity if no leader reported its epoch. A leader with
-   * a lower epoch may not know that the offset is committed. That holds even if it wrote the batch, because a later
-   * leader may have committed it.
+   * Lowest epoch of a leader that reported {@link highestOffset}, or infinity if no leader reported its epoch. A leader
+   * with a lower epoch may not know that the offset is committed. That holds even if it wrote the batch, because a
+   * later leader may have committed it.
    */
-  get highestLeader(): number {
-    return this.#highestLeader
+  get highestOffsetEpoch(): number {
+    return this.#highestOffsetEpoch
   }
 
   get highestRead(): number {
@@ -49,22 +50,23 @@ export class PartitionLedger {
     return this.#producers.length
   }
 
-  holds(offset: number): boolean {
+  hasValueAt(offset: number): boolean {
     return this.#producers.get(offset) !== NO_PRODUCER
   }
 
   /** Returns null if no client has seen a value there. */
   valueAt(offset: number): { readonly producer: number; readonly sequence: number } | null {
-    if (!this.holds(offset)) return null
+    if (!this.hasValueAt(offset)) return null
     return { producer: this.#producers.get(offset), sequence: this.#sequences.get(offset) }
   }
 
-  /** The leader of epoch `leader` has reported that the offset holds this value. */
-  record(offset: number, producer: number, sequence: number, leader: number, source: string): void {
-    if (offset > this.#highest) {
-      this.#highest = offset
-      this.#highestLeader = leader
-    } else if (offset === this.#highest) this.#highestLeader = Math.min(this.#highestLeader, leader)
+  /** Records that the offset holds this value, according to the leader of epoch `leaderEpoch`. */
+  record(offset: number, producer: number, sequence: number, leaderEpoch: number, source: string): void {
+    if (offset > this.#highestOffset) {
+      this.#highestOffset = offset
+      this.#highestOffsetEpoch = leaderEpoch
+    } else if (offset === this.#highestOffset)
+      this.#highestOffsetEpoch = Math.min(this.#highestOffsetEpoch, leaderEpoch)
     const known = this.#producers.get(offset)
     if (known === NO_PRODUCER) {
       this.#producers.set(offset, producer)
@@ -79,7 +81,7 @@ export class PartitionLedger {
     }
   }
 
-  /** The offset was read in a batch of this epoch. */
+  /** Records that the offset was read in a batch of this epoch. */
   recordRead(offset: number, epoch: number): void {
     if (offset > this.#highestRead) this.#highestRead = offset
     const known = this.#epochs.get(offset)
@@ -95,7 +97,7 @@ export class PartitionLedger {
   /** The first offset in (from, to) that holds a value, or null. */
   valueBetween(from: number, to: number): number | null {
     const end = Math.min(to, this.length)
-    for (let offset = from + 1; offset < end; offset++) if (this.holds(offset)) return offset
+    for (let offset = from + 1; offset < end; offset++) if (this.hasValueAt(offset)) return offset
     return null
   }
 
@@ -115,10 +117,10 @@ export class PartitionLedger {
     }
     const { finalEnd, partition } = this
     if (finalEnd === null) return
-    if (this.#highest >= finalEnd) {
+    if (this.#highestOffset >= finalEnd) {
       this.#anomalies.add(
         'beyond-final-end',
-        () => `partition ${partition}: offset ${this.#highest} is known, and the partition ends at ${finalEnd}`,
+        () => `partition ${partition}: offset ${this.#highestOffset} is known, and the partition ends at ${finalEnd}`,
       )
     }
     if (this.#highestRead < finalEnd - 1) {

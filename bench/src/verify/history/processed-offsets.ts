@@ -70,10 +70,13 @@ function checkGroupPartition(groupPartition: GroupPartition, { anomalies, partit
   const { group, committed, uncertain, groupOffset } = groupPartition
   const name = `group ${group}, partition ${groupPartition.partition}`
   const log = partition(groupPartition.partition)
-  const checkPassed = (from: number, to: number): void => {
-    const passed = log.valueBetween(from - 1, to)
-    if (passed === null || uncertain.some(({ first, end }) => first < to && end > from)) return
-    anomalies.add('not-processed', () => `${name}: it went from offset ${from} to ${to}, and ${passed} holds a value`)
+  const checkNoneSkipped = (from: number, to: number): void => {
+    const skippedOffset = log.valueBetween(from - 1, to)
+    if (skippedOffset === null || uncertain.some(({ first, end }) => first < to && end > from)) return
+    anomalies.add(
+      'not-processed',
+      () => `${name}: it went from offset ${from} to ${to}, and ${skippedOffset} holds a value`,
+    )
   }
   committed.sort((a, b) => a.first - b.first)
   let last: Range | null = null
@@ -83,7 +86,7 @@ function checkGroupPartition(groupPartition: GroupPartition, { anomalies, partit
     if (before !== null && first < before.end) {
       const both = `${nameOf(before.transaction)} and by ${nameOf(transaction)}`
       anomalies.add('twice-processed', () => `${name}: offset ${first} was processed by ${both}`)
-    } else checkPassed(before?.end ?? 0, first)
+    } else checkNoneSkipped(before?.end ?? 0, first)
     if (before === null || end > before.end) last = range
   }
   if (groupOffset === null) return
@@ -92,5 +95,5 @@ function checkGroupPartition(groupPartition: GroupPartition, { anomalies, partit
     anomalies.add('torn-transaction', () => {
       return `${nameOf(transaction)} has processed partition ${groupPartition.partition} up to ${end}, and group ${group} has committed ${groupOffset}`
     })
-  } else checkPassed(last?.end ?? 0, groupOffset)
+  } else checkNoneSkipped(last?.end ?? 0, groupOffset)
 }

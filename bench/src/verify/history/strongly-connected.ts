@@ -1,7 +1,7 @@
 /** A directed graph and its strongly connected components. */
 import { ChunkedNumbers } from './chunked-array.ts'
 
-/** Nodes are numbers from 0. Memory: 8 bytes a node and 4 an edge. */
+/** Nodes are numbers from 0. Memory use is 8 bytes per node and 4 per edge. */
 export class Graph {
   readonly #starts = new ChunkedNumbers(0)
   readonly #ends = new ChunkedNumbers(0)
@@ -12,7 +12,7 @@ export class Graph {
     return this.#nodeCount
   }
 
-  /** Adds all edges of a node; to be called once for each node that has some. */
+  /** Adds all outgoing edges of a node. Call this at most once per node. */
   add(node: number, targets: Iterable<number>): void {
     this.#starts.set(node, this.#targets.length)
     for (const target of targets) {
@@ -58,8 +58,8 @@ export function stronglyConnected(graph: Graph): number[][] {
   }
   const leave = (node: number): void => {
     path.pop()
-    const before = path.at(-1)
-    if (before !== undefined) lowLinks[before] = Math.min(lowLinks[before]!, lowLinks[node]!)
+    const parent = path.at(-1)
+    if (parent !== undefined) lowLinks[parent] = Math.min(lowLinks[parent]!, lowLinks[node]!)
     if (lowLinks[node] !== visits[node]) return
     const component = pending.splice(pending.lastIndexOf(node))
     for (const each of component) isPending[each] = 0
@@ -77,25 +77,25 @@ export function stronglyConnected(graph: Graph): number[][] {
   return components
 }
 
-/** A shortest path from the first node of a strongly connected component back to it, over its other nodes. */
+/** Returns a shortest cycle through the first node of a strongly connected component. */
 export function cycleIn(graph: Graph, component: readonly number[]): number[] {
   const [start] = component
   const members = new Set(component)
-  const before = new Map<number, number>()
+  const predecessors = new Map<number, number>()
   const queue = [start!]
   for (const node of queue) {
     for (let index = 0, target = graph.target(node, 0); target !== null; target = graph.target(node, ++index)) {
-      if (target === node || !members.has(target) || before.has(target)) continue
-      if (target === start) return pathTo(node, before)
-      before.set(target, node)
+      if (target === node || !members.has(target) || predecessors.has(target)) continue
+      if (target === start) return pathTo(node, predecessors)
+      predecessors.set(target, node)
       queue.push(target)
     }
   }
   return [...component]
 }
 
-function pathTo(end: number, before: ReadonlyMap<number, number>): number[] {
+function pathTo(end: number, predecessors: ReadonlyMap<number, number>): number[] {
   const path: number[] = []
-  for (let node: number | undefined = end; node !== undefined; node = before.get(node)) path.unshift(node)
+  for (let node: number | undefined = end; node !== undefined; node = predecessors.get(node)) path.unshift(node)
   return path
 }

@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import type { AnomalyKind } from './anomaly.ts'
 import type { CommitEvent, HistoryEvent, OffsetRange, TransactionOutcome, ValueRun } from './history-event.ts'
-import { check, kinds, type Untimed, verdictOf } from './test/check-events.ts'
-import { NUMBERS } from './test/random-history.ts'
+import { check, illegalKinds, type Untimed, verdictOf } from './test/check-events.ts'
+import { UNIFORM_NUMBERS } from './test/random-history.ts'
 import { GROUP, randomTransactions } from './test/random-transactions.ts'
 
 type Event = Untimed<HistoryEvent>
@@ -184,7 +184,7 @@ const VIOLATIONS: Record<
 for (const [title, { kinds: expected, says, events }] of Object.entries(VIOLATIONS)) {
   test(`${expected.join(', ')}: ${title}`, () => {
     const verdict = check(events)
-    assert.deepEqual(kinds(verdict), expected)
+    assert.deepEqual(illegalKinds(verdict), expected)
     assert.match(verdict.anomalies[0]!.examples[0]!, says)
   })
 }
@@ -277,9 +277,9 @@ const SHAPE = { steps: 60, partitions: 3, writers: 4 }
 
 test('random valid histories of transactions pass', () => {
   fc.assert(
-    fc.property(NUMBERS, (numbers) => {
+    fc.property(UNIFORM_NUMBERS, (numbers) => {
       const verdict = verdictOf(randomTransactions(() => numbers.next().value, SHAPE))
-      assert.deepEqual(kinds(verdict), [], JSON.stringify(verdict.anomalies))
+      assert.deepEqual(illegalKinds(verdict), [], JSON.stringify(verdict.anomalies))
     }),
     { numRuns: 100 },
   )
@@ -288,7 +288,7 @@ test('random valid histories of transactions pass', () => {
 for (const [title, mutate] of Object.entries(MUTATIONS)) {
   test(`random histories are caught when ${title}`, () => {
     fc.assert(
-      fc.property(NUMBERS, (numbers) => {
+      fc.property(UNIFORM_NUMBERS, (numbers) => {
         const random = (): number => numbers.next().value
         const events = randomTransactions(random, SHAPE)
         fc.pre(mutate(events, (items) => items[Math.floor(random() * items.length)]))

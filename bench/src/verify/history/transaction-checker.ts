@@ -27,7 +27,7 @@ export interface ObservedLog {
   partition(number: number): PartitionLedger
 }
 
-/** Flags of a transaction: it has values that were read, and values that were never read. */
+/** Bit flags of a transaction. READ: some of its values were read. MISSING: some were never read. */
 const READ = 1
 const MISSING = 2
 
@@ -35,7 +35,7 @@ export class TransactionChecker {
   readonly #transactions: TransactionLedger
   readonly #log: ObservedLog
   readonly #anomalies: AnomalyLedger
-  readonly #seen = new ChunkedNumbers(0)
+  readonly #readFlags = new ChunkedNumbers(0)
 
   constructor(transactions: TransactionLedger, log: ObservedLog, anomalies: AnomalyLedger) {
     this.#transactions = transactions
@@ -43,7 +43,7 @@ export class TransactionChecker {
     this.#anomalies = anomalies
     for (const writer of log.writers) {
       for (const { transaction, isRead } of writer.transactionalValues()) {
-        this.#seen.set(transaction, this.#seen.get(transaction) | (isRead ? READ : MISSING))
+        this.#readFlags.set(transaction, this.#readFlags.get(transaction) | (isRead ? READ : MISSING))
       }
     }
   }
@@ -53,11 +53,11 @@ export class TransactionChecker {
     const counts = { begun: this.#transactions.count, ok: 0, failed: 0, unknown: 0, unknownCommitted: 0 }
     for (let transaction = 0; transaction < counts.begun; transaction++) {
       const outcome = this.#transactions.outcomeOf(transaction)
-      const seen = this.#seen.get(transaction)
+      const flags = this.#readFlags.get(transaction)
       counts[outcome]++
       if (outcome === 'failed') continue
-      if (outcome === 'unknown' && seen & READ) counts.unknownCommitted++
-      if (seen === (READ | MISSING)) this.#anomalies.add('torn-transaction', () => this.#describeTorn(transaction))
+      if (outcome === 'unknown' && flags & READ) counts.unknownCommitted++
+      if (flags === (READ | MISSING)) this.#anomalies.add('torn-transaction', () => this.#describeTorn(transaction))
     }
     this.#checkReads()
     this.#checkProcessed(groupOffsets)
@@ -68,8 +68,8 @@ export class TransactionChecker {
   #isCommitted(transaction: number): boolean | null {
     const outcome = this.#transactions.outcomeOf(transaction)
     if (outcome !== 'unknown') return outcome === 'ok'
-    const seen = this.#seen.get(transaction)
-    return seen === 0 ? null : (seen & READ) !== 0
+    const flags = this.#readFlags.get(transaction)
+    return flags === 0 ? null : (flags & READ) !== 0
   }
 
   #describeTorn(torn: number): string {
@@ -136,11 +136,11 @@ export class TransactionChecker {
     return steps.join('; ')
   }
 
-  #describeRead(reader: number, wanted: number): string {
+  #describeRead(reader: number, wantedSource: number): string {
     for (const read of this.#transactions.reads()) {
       if (read.transaction !== reader) continue
       for (const { offset, source } of this.#sources(read)) {
-        if (source === wanted) return `offset ${offset} of partition ${read.partition}`
+        if (source === wantedSource) return `offset ${offset} of partition ${read.partition}`
       }
     }
     return 'something'

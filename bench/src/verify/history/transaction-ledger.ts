@@ -19,7 +19,7 @@ export interface TransactionRead {
   readonly transaction: number
   readonly partition: number
   readonly first: number
-  /** Exclusive. */
+  /** The exclusive end offset. */
   readonly end: number
   /** The group that processed the range in this transaction, or null. */
   readonly group: string | null
@@ -57,7 +57,7 @@ export class TransactionLedger {
     return index
   }
 
-  commit({ producer, transaction, reads, group }: CommitEvent): void {
+  recordCommitRequest({ producer, transaction, reads, group }: CommitEvent): void {
     const index = this.indexOf(producer, transaction)
     this.#states.set(index, COMMITTING)
     const groupNumber = group === null ? 0 : this.#groupNumber(group)
@@ -66,7 +66,7 @@ export class TransactionLedger {
     }
   }
 
-  ended({ producer, transaction, outcome }: EndedEvent): void {
+  recordOutcome({ producer, transaction, outcome }: EndedEvent): void {
     this.#states.set(this.indexOf(producer, transaction), STATES[outcome])
   }
 

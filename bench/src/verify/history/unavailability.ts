@@ -3,8 +3,8 @@
  * and overall. A committed transaction counts as an overall acknowledgement.
  *
  * A gap is attributed to the first fault that began within it. If none did, it is attributed to the last fault before
- * it, unless that fault's settling time has passed. Time before the first and after the last acknowledgement of the run
- * does not count.
+ * it, unless that fault ended at least `settleMs` before the gap began. Time before the first and after the last
+ * acknowledgement of the run does not count.
  */
 import type { HistoryEvent } from './history-event.ts'
 
@@ -21,12 +21,12 @@ export interface FaultGaps {
   readonly partition: number | null
 }
 
-type Window = { -readonly [Field in keyof FaultGaps]: FaultGaps[Field] }
+type MutableFaultGaps = { -readonly [Field in keyof FaultGaps]: FaultGaps[Field] }
 
 /** Events must be added in time order. */
 export class Unavailability {
   readonly #settleMs: number
-  readonly #faults: Window[] = []
+  readonly #faults: MutableFaultGaps[] = []
   readonly #lastOkMs = new Map<number, number>()
   #lastOverallMs: number | null = null
 
@@ -37,9 +37,9 @@ export class Unavailability {
 
   add(event: HistoryEvent): void {
     if (event.kind === 'ok' && event.acks === 'all') {
-      this.#acknowledged(event.at)
-      this.#acknowledgedOn(event.partition, event.at)
-    } else if (event.kind === 'ended' && event.outcome === 'ok') this.#acknowledged(event.at)
+      this.#recordOverallAck(event.at)
+      this.#recordPartitionAck(event.partition, event.at)
+    } else if (event.kind === 'ended' && event.outcome === 'ok') this.#recordOverallAck(event.at)
     else if (event.kind === 'fault' && event.phase === 'begin') {
       const { id, fault, detail, at } = event
       this.#faults.push({ id, fault, detail, beginMs: at, endMs: null, overallMs: 0, partitionMs: 0, partition: null })
@@ -53,14 +53,14 @@ export class Unavailability {
     return this.#faults
   }
 
-  #acknowledged(at: number): void {
+  #recordOverallAck(at: number): void {
     const sinceMs = this.#lastOverallMs ?? at
     this.#lastOverallMs = at
     const cause = this.#cause(sinceMs)
     if (cause !== null) cause.overallMs = Math.max(cause.overallMs, at - sinceMs)
   }
 
-  #acknowledgedOn(partition: number, at: number): void {
+  #recordPartitionAck(partition: number, at: number): void {
     const sinceMs = this.#lastOkMs.get(partition) ?? at
     this.#lastOkMs.set(partition, at)
     const cause = this.#cause(sinceMs)
@@ -70,11 +70,11 @@ export class Unavailability {
   }
 
   /** The fault that caused a gap from `sinceMs` to now. */
-  #cause(sinceMs: number): Window | null {
-    const before = this.#faults.findLastIndex(({ beginMs }) => beginMs <= sinceMs)
-    const within = this.#faults[before + 1]
-    if (within !== undefined) return within
-    const last = this.#faults[before]
+  #cause(sinceMs: number): MutableFaultGaps | null {
+    const precedingIndex = this.#faults.findLastIndex(({ beginMs }) => beginMs <= sinceMs)
+    const faultWithinGap = this.#faults[precedingIndex + 1]
+    if (faultWithinGap !== undefined) return faultWithinGap
+    const last = this.#faults[precedingIndex]
     return last !== undefined && (last.endMs === null || sinceMs < last.endMs + this.#settleMs) ? last : null
   }
 }

@@ -1,9 +1,10 @@
 /**
- * The bytes of a value: its name (producer, partition, sequence) and filler bytes that follow from the name.
+ * Encodes the values of test records. A value holds its name, which is the identifier (producer, partition, sequence),
+ * and filler bytes that are derived from the name.
  *
  * ```
  *  0      4          8           12         20        24
- *  | 'SLV1' | producer | partition | sequence | length | filling ...
+ *  | 'SLV1' | producer | partition | sequence | length | filler ...
  * ```
  * Numbers are big endian. Every byte is fixed by name and length, so a reader recognises a changed byte, a record
  * of another partition and a record that no producer of the run has sent.

@@ -2,8 +2,8 @@
  * The outcome and offset of each value that one producer sent to one partition. A value sent in a transaction takes the
  * outcome of that transaction.
  *
- * Invariant: values are invoked in order of sequence without gaps. Memory: 8 bytes a value, and one entry for each
- * pending invocation.
+ * An invocation, as in Jepsen, is the start of a send. Invariant: values are invoked in sequence order without gaps.
+ * Memory use is 8 bytes per value, plus one entry for each pending invocation.
  */
 import { invariant } from '@stratalog/proto'
 import type { AnomalyLedger } from './anomaly.ts'
@@ -15,6 +15,7 @@ import type { TransactionLedger } from './transaction-ledger.ts'
 /** `#offsets` stores each offset plus 1, so that 0 means unknown. */
 const UNKNOWN = 0
 
+// Bit flags of a value's state. The outcomes use Jepsen's terms: OK = acknowledged, FAIL = rejected, INFO = unknown.
 const OK = 1
 const FAIL = 2
 const INFO = 4
@@ -43,6 +44,7 @@ export interface TransactionalValue {
 }
 
 interface Invocation {
+  /** The sequence number after the invocation's last value. */
   readonly end: number
   readonly atMs: number
   /** Highest known offset at the time of the invocation. The values must be written above it. */
@@ -60,7 +62,7 @@ export class WriterLedger {
   #invocations: Invocation[] = []
   #head = 0
   #invokedEnd = 0
-  /** The first value without an outcome. */
+  /** The sequence number of the first value without an outcome. */
   #settledEnd = 0
   /** The highest sequence that was read. */
   #lastRead = -1
@@ -83,11 +85,11 @@ export class WriterLedger {
     const state = transaction === null ? INVOKED : index * 2 ** STATE_BITS + INVOKED + INFO
     for (let sequence = first; sequence < this.#invokedEnd; sequence++) this.#mark(sequence, state)
     if (transaction !== null) return
-    this.#invocations.push({ end: this.#invokedEnd, atMs, floor: this.#partition.highest })
+    this.#invocations.push({ end: this.#invokedEnd, atMs, floor: this.#partition.highestOffset })
   }
 
   /** Records an `acks=all` acknowledgement. An offset of -1 means unknown. */
-  ok(sequence: number, offset: number, leader: number): void {
+  ok(sequence: number, offset: number, leaderEpoch: number): void {
     this.#mark(sequence, OK)
     if (offset < 0) return
     const invocation = this.#invocationOf(sequence)
@@ -98,10 +100,10 @@ export class WriterLedger {
           `${this.nameOf(sequence)} is at offset ${offset}, and offset ${invocation.floor} was known before it was sent`,
       )
     }
-    if (offset === 0 && invocation !== null && this.#partition.firstLaterOkMs < invocation.atMs) {
+    if (offset === 0 && invocation !== null && this.#partition.firstNonZeroAckMs < invocation.atMs) {
       this.#anomalies.add('zero-offset', () => `${this.nameOf(sequence)} was acknowledged at offset 0`)
     }
-    this.#locate(sequence, offset, leader, 'acknowledgement')
+    this.#recordOffset(sequence, offset, leaderEpoch, 'acknowledgement')
   }
 
   fail(sequence: number): void {
@@ -113,12 +115,12 @@ export class WriterLedger {
     this.#mark(sequence, INFO)
   }
 
-  read(sequence: number, offset: number, leader: number, by: string): void {
+  read(sequence: number, offset: number, leaderEpoch: number, readerName: string): void {
     const transaction = this.transactionOf(sequence)
     const isEarly = transaction !== null && this.#transactions.isOpen(transaction)
     this.#mark(sequence, isEarly ? READ | EARLY : READ)
     this.#lastRead = Math.max(this.#lastRead, sequence)
-    this.#locate(sequence, offset, leader, by)
+    this.#recordOffset(sequence, offset, leaderEpoch, readerName)
   }
 
   /** Drops invocations whose outcomes are all known. Outcomes may arrive out of order when a value was retried. */
@@ -151,7 +153,7 @@ export class WriterLedger {
 
   finish(): WriterCounts {
     const counts = { invoked: this.#invokedEnd, ok: 0, failed: 0, unknown: 0, unknownRead: 0 }
-    let previous = -1
+    let previousOffset = -1
     for (let sequence = 0; sequence < this.#states.length; sequence++) {
       const transaction = this.transactionOf(sequence)
       const outcome = transaction === null ? 0 : OUTCOMES[this.#transactions.outcomeOf(transaction)]
@@ -163,8 +165,8 @@ export class WriterLedger {
       this.#checkState(sequence, state, offset)
       if (!(state & (OK | FAIL)) && state & READ) counts.unknownRead++
       if (offset < 0) continue
-      this.#checkOrder(sequence, offset, previous)
-      previous = Math.max(previous, offset)
+      this.#checkOrder(sequence, offset, previousOffset)
+      previousOffset = Math.max(previousOffset, offset)
     }
     return counts
   }
@@ -197,16 +199,16 @@ export class WriterLedger {
     }
   }
 
-  #checkOrder(sequence: number, offset: number, previous: number): void {
-    if (offset <= previous) {
+  #checkOrder(sequence: number, offset: number, previousOffset: number): void {
+    if (offset <= previousOffset) {
       this.#anomalies.add(
         'nonmonotonic-send',
-        () => `${this.nameOf(sequence)} is at offset ${offset}, and an earlier one at ${previous}`,
+        () => `${this.nameOf(sequence)} is at offset ${offset}, and an earlier one at ${previousOffset}`,
       )
-    } else if (previous >= 0 && this.#partition.valueBetween(previous, offset) !== null) {
+    } else if (previousOffset >= 0 && this.#partition.valueBetween(previousOffset, offset) !== null) {
       this.#anomalies.add(
         'send-skip',
-        () => `${this.nameOf(sequence)} is at offset ${offset}, the one before at ${previous}`,
+        () => `${this.nameOf(sequence)} is at offset ${offset}, the one before at ${previousOffset}`,
       )
     }
   }
@@ -226,7 +228,7 @@ export class WriterLedger {
     this.#states.set(sequence, this.#states.get(sequence) | state)
   }
 
-  #locate(sequence: number, offset: number, leader: number, source: string): void {
+  #recordOffset(sequence: number, offset: number, leaderEpoch: number, source: string): void {
     const known = this.#offsets.get(sequence)
     if (known === UNKNOWN) this.#offsets.set(sequence, offset + 1)
     else if (known !== offset + 1) {
@@ -235,7 +237,7 @@ export class WriterLedger {
         () => `${this.nameOf(sequence)} is at offset ${known - 1}, and by ${source} at offset ${offset}`,
       )
     }
-    this.#partition.record(offset, this.producer, sequence, leader, source)
+    this.#partition.record(offset, this.producer, sequence, leaderEpoch, source)
   }
 
   /** The pending invocation that the value belongs to; null when there is none. */

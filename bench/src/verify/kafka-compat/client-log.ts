@@ -5,11 +5,11 @@
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { retried } from '../../retried.ts'
+import { withRetries } from '../../retried.ts'
 
 export interface ExpectedLog {
   readonly topic: string
-  /** `OFFSET VALUE` of each record that is left. */
+  /** A line `OFFSET VALUE` for each record that survives compaction. */
   readonly lines: readonly string[]
   /** One past the last record. */
   readonly end: number
@@ -17,31 +17,31 @@ export interface ExpectedLog {
 
 const KEYS = ['a', 'b', 'c', 'd']
 const ROUND_COUNT = 5
-const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '300', 'min.cleanable.dirty.ratio': '0' }
+const COMPACTION_CONFIGS = { 'cleanup.policy': 'compact', 'segment.ms': '300', 'min.cleanable.dirty.ratio': '0' }
 
 export async function writeClientLog(bootstrap: string, topic: string): Promise<ExpectedLog> {
   await using client = createClient({ bootstrap })
-  await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3, configs: COMPACTED })
-  const elect = () => retried(() => client.admin.transferLeader(topic, 0, null).then(() => undefined))
+  await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3, configs: COMPACTION_CONFIGS })
+  const transferLeadership = () => withRetries(() => client.admin.transferLeader(topic, 0, null).then(() => undefined))
   await using producer = createProducer(client)
   const send = async (key: string, value: string) => {
     await producer.send({ topic, partition: 0, key, value })
   }
   await send('first', 'first')
-  await elect()
+  await transferLeadership()
   for (let round = 0; round < ROUND_COUNT; round++) {
     for (const key of KEYS) await send(key, `${key}${round}`)
   }
-  await elect()
+  await transferLeadership()
   // A segment rolls only when a record arrives after `segment.ms`, so keep sending. Unique keys survive compaction.
   let number = 0
-  await retried(async () => {
+  await withRetries(async () => {
     await send(`last-${++number}`, 'last')
     const found = await readLines(bootstrap, topic)
     const isCompacted = found.filter((line) => /^\d+ [a-d]/.test(line)).length === KEYS.length
     if (!isCompacted) throw new Error(`${topic} is not compacted yet: ${found.join(', ')}`)
   })
-  await elect()
+  await transferLeadership()
   const [ends] = await client.admin.listOffsets([{ topic, partition: 0, position: 'latest' }])
   if (ends === undefined || ends.error !== null) throw ends?.error ?? new Error(`${topic} has no end`)
   if (ends.highWatermark <= ends.visibleEnd) throw new Error(`nothing follows the last record of ${topic}`)

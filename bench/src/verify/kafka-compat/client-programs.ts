@@ -1,8 +1,8 @@
 /**
  * Pinned versions of Kafka clients, each wrapped by a program in `bench/programs/kafka`.
  *
- * Non-Node clients are installed once from their registries, into the peers directory. Clients whose toolchain, such as
- * Go, is missing are skipped.
+ * Non-Node clients are installed once from their registries, into the competitors' install directory. A client is
+ * skipped if its toolchain, such as Go, is missing.
  */
 import { createHash } from 'node:crypto'
 import { cp, readdir, readFile } from 'node:fs/promises'
@@ -30,7 +30,7 @@ interface KnownClient {
 
 const PROGRAMS = fileURLToPath(new URL('../../../programs/kafka', import.meta.url))
 const INSTALL_DIRECTORY = join(COMPETITORS_DIRECTORY, 'kafka-clients')
-const INSTALL_MS = 900_000
+const INSTALL_TIMEOUT_MS = 900_000
 export const GO_MODULES: Readonly<Record<string, string>> = {
   'franz-go': 'github.com/twmb/franz-go@v1.22.4',
   sarama: 'github.com/IBM/sarama@v1.62.0',
@@ -38,26 +38,26 @@ export const GO_MODULES: Readonly<Record<string, string>> = {
 }
 
 const CLIENTS: readonly KnownClient[] = [
-  { name: 'kafkajs', version: '2.2.4', prepare: async () => inNode('kafkajs.mjs') },
-  { name: '@platformatic/kafka', version: '2.12.1', prepare: async () => inNode('platformatic.mjs') },
+  { name: 'kafkajs', version: '2.2.4', prepare: async () => nodeProgram('kafkajs.mjs') },
+  { name: '@platformatic/kafka', version: '2.12.1', prepare: async () => nodeProgram('platformatic.mjs') },
   { name: 'kcat', version: '1.7', prepare: kcat },
   {
     name: 'confluent-kafka',
     version: '2.16.0',
-    prepare: (version) => inPython('confluent.py', `confluent-kafka==${version}`),
+    prepare: (version) => preparePythonProgram('confluent.py', `confluent-kafka==${version}`),
   },
-  { name: 'aiokafka', version: '0.14.0', prepare: (version) => inPython('aio.py', `aiokafka==${version}`) },
+  { name: 'aiokafka', version: '0.14.0', prepare: (version) => preparePythonProgram('aio.py', `aiokafka==${version}`) },
   {
     name: 'kafka-python',
     version: '3.0.13',
-    prepare: (version) => inPython('kafka_python.py', `kafka-python==${version}`),
+    prepare: (version) => preparePythonProgram('kafka_python.py', `kafka-python==${version}`),
   },
   ...Object.entries(GO_MODULES).map(([name, module]) => ({
     name,
     version: module.slice(module.indexOf('@v') + 2),
     prepare: async () => ({ command: [await goProgram(), name] }),
   })),
-  ...['2.8.2', '3.9.2', '4.4.0'].map((version) => ({ name: 'kafka-clients', version, prepare: inJava })),
+  ...['2.8.2', '3.9.2', '4.4.0'].map((version) => ({ name: 'kafka-clients', version, prepare: prepareJavaProgram })),
 ]
 
 export function clientNames(): string[] {
@@ -73,14 +73,14 @@ export async function prepareClient(name: string): Promise<ClientProgram> {
 
 /** Stratalog's own client, with the same command line as the others. */
 export function stratalogProgram(): ClientProgram {
-  return { name: 'stratalog', ...inNode('stratalog.mjs') }
+  return { name: 'stratalog', ...nodeProgram('stratalog.mjs') }
 }
 
 function nameOf({ name, version }: KnownClient): string {
   return `${name} ${version}`
 }
 
-function inNode(program: string) {
+function nodeProgram(program: string) {
   return { command: [process.execPath, join(PROGRAMS, program)] }
 }
 
@@ -89,7 +89,7 @@ async function kcat() {
   return { command: ['sh', join(PROGRAMS, 'kcat.sh')] }
 }
 
-async function inPython(program: string, requirement: string) {
+async function preparePythonProgram(program: string, requirement: string) {
   const env = { PYTHONPATH: await installPython(requirement), PYTHONDONTWRITEBYTECODE: '1' }
   return { command: ['python3', join(PROGRAMS, program)], env }
 }
@@ -99,9 +99,9 @@ async function goProgram(): Promise<string> {
   const sources = join(PROGRAMS, 'go')
   const files = (await readdir(sources)).sort().map((name) => join(sources, name))
   const directory = join(INSTALL_DIRECTORY, `go-${await hashOf(files, JSON.stringify(GO_MODULES))}`)
-  await installOnce(directory, async (fresh) => {
-    await cp(sources, fresh, { recursive: true })
-    const options = { cwd: fresh, timeoutMs: INSTALL_MS }
+  await installOnce(directory, async (buildDirectory) => {
+    await cp(sources, buildDirectory, { recursive: true })
+    const options = { cwd: buildDirectory, timeoutMs: INSTALL_TIMEOUT_MS }
     await outputOf(['go', 'mod', 'init', 'kafka'], options)
     await outputOf(['go', 'get', ...Object.values(GO_MODULES)], options)
     await outputOf(['go', 'get', '.'], options)
@@ -110,12 +110,12 @@ async function goProgram(): Promise<string> {
   return join(directory, 'program')
 }
 
-async function inJava(version: string) {
+async function prepareJavaProgram(version: string) {
   const jars = await installJars(`clients-${version}`, [`org.apache.kafka:kafka-clients:${version}`])
   const source = join(PROGRAMS, 'KafkaClient.java')
   const classes = join(INSTALL_DIRECTORY, `java-${version}-${await hashOf([source])}`)
-  await installOnce(classes, async (fresh) => {
-    await outputOf(['javac', '-d', fresh, '-cp', jars, source])
+  await installOnce(classes, async (buildDirectory) => {
+    await outputOf(['javac', '-d', buildDirectory, '-cp', jars, source])
   })
   return {
     command: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', `${classes}:${jars}`, 'KafkaClient'],
@@ -123,8 +123,8 @@ async function inJava(version: string) {
 }
 
 /** A hash that identifies the build of these files. */
-async function hashOf(files: readonly string[], rest = ''): Promise<string> {
-  const hash = createHash('sha256').update(rest)
+async function hashOf(files: readonly string[], extraInput = ''): Promise<string> {
+  const hash = createHash('sha256').update(extraInput)
   for (const file of files) hash.update(await readFile(file))
   return hash.digest('hex').slice(0, 16)
 }

@@ -1,6 +1,6 @@
 /** Checks that every client can write, and can read a log with known edge cases until it has no lag. */
 import { type ClientOptions, createClient } from '@stratalog/client'
-import { retried } from '../../retried.ts'
+import { withRetries } from '../../retried.ts'
 import { type ExpectedLog, writeClientLog } from './client-log.ts'
 import { type ClientProgram, clientNames, prepareClient } from './client-programs.ts'
 import type { Report } from './report.ts'
@@ -44,7 +44,7 @@ async function checkReadsLog(
 ): Promise<void> {
   const group = groupOf(program)
   const found = await read(program, brokers, topic, group, lines.length)
-  equal(found.join('\n'), lines.join('\n'), 'its records')
+  assertEqual(found.join('\n'), lines.join('\n'), 'its records')
   await assertNoLag({ bootstrap: brokers }, group, topic, end)
 }
 
@@ -55,7 +55,7 @@ export async function checkRoundTrip(program: ClientProgram, access: ClientAcces
   await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3 })
   await outputOf([...program.command, 'write', brokers, topic, String(WRITTEN_COUNT)], { env: program.env ?? {} })
   const found = await read(program, brokers, topic, `${topic}-readers`, WRITTEN_COUNT)
-  equal(String(found.length), String(WRITTEN_COUNT), 'the number of its records')
+  assertEqual(String(found.length), String(WRITTEN_COUNT), 'the number of its records')
   for (const [offset, line] of found.entries()) {
     if (!line.startsWith(`${offset} `) || !line.endsWith(`-${offset}`)) throw new Error(`record ${offset} is "${line}"`)
   }
@@ -77,18 +77,18 @@ async function read(
 
 async function assertNoLag(access: ClientAccess, group: string, topic: string, end: number): Promise<void> {
   await using client = createClient(access)
-  const found = await retried(async () => {
+  const found = await withRetries(async () => {
     const { partitions } = await client.admin.describeGroup(group)
     const described = partitions.find((each) => each.topic === topic)
     if (described?.lagRecords === null) throw new Error(`the leader of ${topic} does not respond`)
     return described
   })
-  equal(String(found?.committedOffset), String(end), 'the committed offset')
-  equal(String(found?.lagRecords), '0', 'the lag')
+  assertEqual(String(found?.committedOffset), String(end), 'the committed offset')
+  assertEqual(String(found?.lagRecords), '0', 'the lag')
 }
 
-function equal(found: string, expected: string, what: string): void {
-  if (found !== expected) throw new Error(`${what} should be\n${expected}\nand is\n${found}`)
+function assertEqual(found: string, expected: string, description: string): void {
+  if (found !== expected) throw new Error(`${description} should be\n${expected}\nand is\n${found}`)
 }
 
 /** The client's name as a valid group id. */

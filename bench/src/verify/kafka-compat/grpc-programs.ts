@@ -18,15 +18,17 @@ const GO_PLUGINS = [
   'google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2',
 ]
 /** Compiling Go's packages takes minutes. */
-const INSTALL_MS = 1_800_000
+const INSTALL_TIMEOUT_MS = 1_800_000
 
 export async function pythonGrpcProgram(): Promise<ClientProgram> {
   const [program = '', connect = ''] = await sourcesOf('python', 'worker.py')
   const text = program.replace(/^def connect\(.*\n(?: .*\n)+/m, () => connect)
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
-  const directory = await cachedDirectory('python', text, async (fresh) => {
-    await writeFile(join(fresh, 'worker.py'), text)
-    await compileSchema([`--python_out=${fresh}`, `--grpc_python_out=${fresh}`], { PYTHONPATH: packages })
+  const directory = await cachedDirectory('python', text, async (buildDirectory) => {
+    await writeFile(join(buildDirectory, 'worker.py'), text)
+    await compileSchema([`--python_out=${buildDirectory}`, `--grpc_python_out=${buildDirectory}`], {
+      PYTHONPATH: packages,
+    })
   })
   const env = { PYTHONPATH: packages, PYTHONDONTWRITEBYTECODE: '1' }
   return { name: `grpcio ${GRPC_VERSION}`, command: ['python3', join(directory, 'worker.py')], env }
@@ -35,14 +37,14 @@ export async function pythonGrpcProgram(): Promise<ClientProgram> {
 export async function goGrpcProgram(): Promise<ClientProgram> {
   const blocks = await sourcesOf('go', 'main.go')
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
-  const directory = await cachedDirectory('go', blocks.join(), async (fresh) => {
-    const options = { cwd: fresh, timeoutMs: INSTALL_MS }
-    const plugins = join(fresh, 'plugins')
+  const directory = await cachedDirectory('go', blocks.join(), async (buildDirectory) => {
+    const options = { cwd: buildDirectory, timeoutMs: INSTALL_TIMEOUT_MS }
+    const plugins = join(buildDirectory, 'plugins')
     await mkdir(plugins)
     for (const plugin of GO_PLUGINS) await outputOf(['go', 'install', plugin], { ...options, env: { GOBIN: plugins } })
     const env = { PYTHONPATH: packages, PATH: [plugins, process.env['PATH']].join(delimiter) }
-    await compileSchema([`--go_out=${fresh}`, `--go-grpc_out=${fresh}`], env)
-    for (const [index, text] of blocks.entries()) await writeFile(join(fresh, `file${index}.go`), text)
+    await compileSchema([`--go_out=${buildDirectory}`, `--go-grpc_out=${buildDirectory}`], env)
+    for (const [index, text] of blocks.entries()) await writeFile(join(buildDirectory, `file${index}.go`), text)
     await outputOf(['go', 'mod', 'init', 'worker'], options)
     await outputOf(['go', 'get', `google.golang.org/grpc@v${GRPC_VERSION}`], options)
     await outputOf(['go', 'mod', 'tidy'], options)
@@ -63,7 +65,7 @@ async function sourcesOf(language: string, fileName: string): Promise<string[]> 
 async function cachedDirectory(
   language: string,
   text: string,
-  fill: (fresh: string) => Promise<void>,
+  fill: (buildDirectory: string) => Promise<void>,
 ): Promise<string> {
   const hash = createHash('sha256').update(text)
   for (const file of SCHEMA_FILES) hash.update(await readFile(file))

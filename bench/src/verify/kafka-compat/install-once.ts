@@ -5,15 +5,18 @@ import { mkdir, rename, rm } from 'node:fs/promises'
 /**
  * Populates a directory under a temporary name and then renames it, so that a directory that exists is always complete.
  */
-export async function installOnce(directory: string, fill: (fresh: string) => Promise<void>): Promise<void> {
+export async function installOnce(
+  directory: string,
+  fill: (temporaryDirectory: string) => Promise<void>,
+): Promise<void> {
   if (existsSync(directory)) return
-  const fresh = `${directory}.${process.pid}`
-  await mkdir(fresh, { recursive: true })
+  const temporaryDirectory = `${directory}.${process.pid}`
+  await mkdir(temporaryDirectory, { recursive: true })
   try {
-    await fill(fresh)
+    await fill(temporaryDirectory)
     // A concurrent run may have finished first.
-    if (!existsSync(directory)) await rename(fresh, directory)
+    if (!existsSync(directory)) await rename(temporaryDirectory, directory)
   } finally {
-    await rm(fresh, { recursive: true, force: true })
+    await rm(temporaryDirectory, { recursive: true, force: true })
   }
 }

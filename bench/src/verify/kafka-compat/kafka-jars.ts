@@ -8,27 +8,29 @@ import { outputOf } from './run-process.ts'
 export const KAFKA_VERSION = '4.4.0'
 /** JVM flags for small, short-lived programs. */
 export const JVM_FLAGS: readonly string[] = ['-Xmx400m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
-const INSTALL_MS = 900_000
+const INSTALL_TIMEOUT_MS = 900_000
 /** Log4j, which is part of Kafka's distribution but not of its Maven artifacts. */
 const LOGGING = ['org.apache.logging.log4j:log4j-slf4j-impl:2.25.1', 'org.apache.logging.log4j:log4j-core:2.25.1']
 
 /** Installs the artifacts (`GROUP:NAME:VERSION`) and returns the class path. */
 export async function installJars(name: string, artifacts: readonly string[]): Promise<string> {
   const directory = join(COMPETITORS_DIRECTORY, 'kafka-jars', name)
-  await installOnce(directory, async (fresh) => {
+  await installOnce(directory, async (buildDirectory) => {
     const dependencies = [...artifacts, ...LOGGING].map((artifact) => {
       const [group, id, version] = artifact.split(':')
       return `<dependency><groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version></dependency>`
     })
     const head =
       '<modelVersion>4.0.0</modelVersion><groupId>peers</groupId><artifactId>kafka</artifactId><version>1</version>'
-    await mkdir(fresh, { recursive: true })
+    await mkdir(buildDirectory, { recursive: true })
     await writeFile(
-      join(fresh, 'pom.xml'),
+      join(buildDirectory, 'pom.xml'),
       `<project>${head}<dependencies>${dependencies.join('')}</dependencies></project>`,
     )
     const copy = ['dependency:copy-dependencies', '-DincludeScope=runtime', '-DoutputDirectory=libs']
-    await outputOf(['mvn', '-q', '-B', '-f', join(fresh, 'pom.xml'), ...copy], { timeoutMs: INSTALL_MS })
+    await outputOf(['mvn', '-q', '-B', '-f', join(buildDirectory, 'pom.xml'), ...copy], {
+      timeoutMs: INSTALL_TIMEOUT_MS,
+    })
   })
   return join(directory, 'libs', '*')
 }

@@ -4,7 +4,7 @@ import { COMPETITORS_DIRECTORY } from '../../perf/competitors/install-directory.
 import { installOnce } from './install-once.ts'
 import { outputOf } from './run-process.ts'
 
-const INSTALL_MS = 900_000
+const INSTALL_TIMEOUT_MS = 900_000
 
 /**
  * Installs `NAME==VERSION` and returns the directory for PYTHONPATH. Throws if Python or the package is unavailable.
@@ -12,9 +12,9 @@ const INSTALL_MS = 900_000
 export async function installPython(requirement: string): Promise<string> {
   const version = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()
   const directory = join(COMPETITORS_DIRECTORY, 'kafka-clients', `${requirement}-${version}`)
-  await installOnce(directory, async (fresh) => {
-    const options = ['--quiet', '--disable-pip-version-check', '--target', fresh]
-    await outputOf(['python3', '-m', 'pip', 'install', ...options, requirement], { timeoutMs: INSTALL_MS })
+  await installOnce(directory, async (buildDirectory) => {
+    const options = ['--quiet', '--disable-pip-version-check', '--target', buildDirectory]
+    await outputOf(['python3', '-m', 'pip', 'install', ...options, requirement], { timeoutMs: INSTALL_TIMEOUT_MS })
   })
   return directory
 }

@@ -20,7 +20,7 @@ const OUTPUT = fileURLToPath(new URL('../../../../proto/kafka/testdata/messages.
 const FILE_HEADER = `# What Kafka clients send and what Apache Kafka ${KAFKA_VERSION} answers, as npm run kafka -- record has seen it.
 # KIND SENDER API VERSION FRAME: without its size, as base64. One for each sender and version; of responses one for each version.
 `
-/** Longer frames add no coverage. */
+/** Frames above this size are not preferred over shorter ones, because they add no test coverage. */
 const FRAME_BYTES_MAX = 1500
 const RECORD_COUNT = 3
 
@@ -35,7 +35,7 @@ export async function recordMessages(report: Report): Promise<void> {
   await using reference = await startReference({ advertisedPort: port })
   await using proxy = await RecordingProxy.start(port, reference.port)
   const lines = new Map<string, string>()
-  const keep = async (sender: string) => {
+  const saveMessages = async (sender: string) => {
     for (const message of proxy.messages) keepLongest(lines, sender, message)
     proxy.messages = []
     const sorted = [...lines.entries()].sort(([a], [b]) => (a < b ? -1 : 1))
@@ -44,21 +44,21 @@ export async function recordMessages(report: Report): Promise<void> {
   for (const name of clientNames()) {
     const topic = `recorded-${name.replace(/\W+/g, '-')}`
     await report.check(name, async () => {
-      await makeTopic(`127.0.0.1:${reference.port}`, topic)
+      await createTopicUnrecorded(`127.0.0.1:${reference.port}`, topic)
       const { command, env = {} } = await prepareClient(name)
       await outputOf([...command, 'write', reference.brokers, topic, String(RECORD_COUNT)], { env })
       await outputOf([...command, 'read', reference.brokers, topic, topic, String(RECORD_COUNT)], { env })
     })
-    await keep(name.replaceAll(' ', '-'))
+    await saveMessages(name.replaceAll(' ', '-'))
   }
-  await runTools(reference.brokers, () => keep(`kafka-tools-${KAFKA_VERSION}`))
+  await runTools(reference.brokers, () => saveMessages(`kafka-tools-${KAFKA_VERSION}`))
   console.log(`${lines.size} messages are in ${OUTPUT}`)
 }
 
 /**
  * Creates the topic in advance, because not every client creates topics. Bypasses the proxy, so this is not recorded.
  */
-async function makeTopic(address: string, topic: string): Promise<void> {
+async function createTopicUnrecorded(address: string, topic: string): Promise<void> {
   using connection = await RawConnection.open(address)
   await createTopic({ address, connection }, topic)
 }
@@ -77,15 +77,15 @@ function keepLongest(
   if (known === '' || (text.length > known.length && frame.length <= FRAME_BYTES_MAX)) lines.set(head, text)
 }
 
-/** Runs all tool steps, and calls `onEnd` after each. */
-async function runTools(brokers: string, onEnd: () => Promise<void>): Promise<void> {
+/** Runs all tool steps, and calls `afterStep` after each. */
+async function runTools(brokers: string, afterStep: () => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
   for (const [name, content] of Object.entries(TOOL_FILES))
     await writeFile(join(directory, name), JSON.stringify(content))
   await using tools = await ToolProcess.start()
   for (const { mainClass, args, input = '' } of TOOL_STEPS) {
     await tools.run(mainClass, args(brokers, directory), input)
-    await onEnd()
+    await afterStep()
   }
   await rm(directory, { recursive: true, force: true })
 }

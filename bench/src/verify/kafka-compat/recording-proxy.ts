@@ -56,7 +56,7 @@ export class RecordingProxy implements AsyncDisposable {
       [broker, client, onResponse],
     ] as const) {
       this.#sockets.add(from)
-      const split = splitter(onFrame)
+      const split = createFrameSplitter(onFrame)
       from.on('data', split)
       from.on('error', () => to.destroy())
       from.on('close', () => this.#sockets.delete(from))
@@ -65,15 +65,15 @@ export class RecordingProxy implements AsyncDisposable {
   }
 }
 
-/** Cuts a stream into frames. */
-function splitter(onFrame: (frame: Buffer) => void): (chunk: Buffer) => void {
-  let rest: Buffer = Buffer.alloc(0)
+/** Returns a chunk handler that splits a byte stream into frames. */
+function createFrameSplitter(onFrame: (frame: Buffer) => void): (chunk: Buffer) => void {
+  let buffered: Buffer = Buffer.alloc(0)
   return (chunk) => {
-    rest = Buffer.concat([rest, chunk])
-    while (rest.length >= SIZE_BYTES && rest.length >= SIZE_BYTES + rest.readInt32BE()) {
-      const end = SIZE_BYTES + rest.readInt32BE()
-      onFrame(rest.subarray(SIZE_BYTES, end))
-      rest = rest.subarray(end)
+    buffered = Buffer.concat([buffered, chunk])
+    while (buffered.length >= SIZE_BYTES && buffered.length >= SIZE_BYTES + buffered.readInt32BE()) {
+      const end = SIZE_BYTES + buffered.readInt32BE()
+      onFrame(buffered.subarray(SIZE_BYTES, end))
+      buffered = buffered.subarray(end)
     }
   }
 }

@@ -12,7 +12,7 @@ export interface ProcessOptions {
 }
 
 export interface ProcessResult {
-  /** Null if it was killed after a timeout. */
+  /** The exit status, or null if the process was killed by a signal, as it is after a timeout. */
   readonly status: number | null
   readonly stdout: string
   readonly stderr: string

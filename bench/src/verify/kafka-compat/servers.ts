@@ -20,7 +20,7 @@ export interface KafkaServer extends AsyncDisposable {
 }
 
 /** Startup timeout, which allows for a machine that is busy with other tests. */
-const START_MS = 300_000
+const START_TIMEOUT_MS = 300_000
 const RETRY_MS = 200
 
 export interface ReferenceServer extends KafkaServer {
@@ -62,24 +62,24 @@ export async function startReference({ advertisedPort, users }: ReferenceOptions
   ])
   const log = await open(join(directory, 'log'), 'w')
   const broker = spawn('java', [...java.slice(1), 'kafka.Kafka', properties], { stdio: ['ignore', log.fd, log.fd] })
-  const end = () => broker.kill('SIGKILL')
-  process.once('exit', end)
+  const killBroker = () => broker.kill('SIGKILL')
+  process.once('exit', killBroker)
   await waitUntilReady(broker, `127.0.0.1:${port}`)
   return {
     port,
     brokers: `127.0.0.1:${ports.advertisedPort}`,
     [Symbol.asyncDispose]: async () => {
-      process.off('exit', end)
-      if (broker.exitCode === null && end()) await once(broker, 'exit')
+      process.off('exit', killBroker)
+      if (broker.exitCode === null && killBroker()) await once(broker, 'exit')
       await log.close()
       await rm(directory, { recursive: true, force: true })
     },
   }
 }
 
-/** Waits until the broker responds. Throws if it exits or {@link START_MS} pass. */
+/** Waits until the broker responds. Throws if it exits or {@link START_TIMEOUT_MS} has passed. */
 async function waitUntilReady(broker: ChildProcess, address: string): Promise<void> {
-  const deadlineMs = performance.now() + START_MS
+  const deadlineMs = performance.now() + START_TIMEOUT_MS
   for (;;) {
     try {
       using connection = await RawConnection.open(address)
@@ -133,13 +133,13 @@ function propertiesOf(
  */
 function saslSettingsOf(users: Readonly<Record<string, string>>): Record<string, string> {
   const [[admin, password] = ['', '']] = Object.entries(users)
-  const known = Object.entries(users).map(([name, secret]) => `user_${name}="${secret}"`)
+  const userEntries = Object.entries(users).map(([name, secret]) => `user_${name}="${secret}"`)
   const module = 'org.apache.kafka.common.security.plain.PlainLoginModule'
   return {
     'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
     'sasl.enabled.mechanisms': 'PLAIN',
     'sasl.mechanism.inter.broker.protocol': 'PLAIN',
-    'listener.name.plaintext.plain.sasl.jaas.config': `${module} required username="${admin}" password="${password}" ${known.join(' ')};`,
+    'listener.name.plaintext.plain.sasl.jaas.config': `${module} required username="${admin}" password="${password}" ${userEntries.join(' ')};`,
     'super.users': `User:ANONYMOUS;User:${admin}`,
   }
 }
@@ -154,15 +154,15 @@ export async function startStratalog(brokerCount: number): Promise<StratalogServ
   await mkdir(directory, { recursive: true })
   const settings = { 'log.level': 'info', 'shutdown.grace.ms': '2000', 'log.cleaner.backoff.ms': '200' }
   const cluster = await DevCluster.start({ brokerCount, dataDir: directory, basePort: 0, settings })
-  const end = () => {
+  const killBrokers = () => {
     for (const broker of cluster.brokers) void broker.kill()
   }
-  process.once('exit', end)
+  process.once('exit', killBrokers)
   return {
     cluster,
     brokers: cluster.bootstrap,
     [Symbol.asyncDispose]: async () => {
-      process.off('exit', end)
+      process.off('exit', killBrokers)
       await cluster.stop()
       await rm(directory, { recursive: true, force: true })
     },

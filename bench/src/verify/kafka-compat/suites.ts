@@ -14,7 +14,7 @@ const BROKER_COUNT = 3
 const TIMEOUT_MS = 1_200_000
 
 /** The broker's features, by the names of the test's options. */
-const FEATURES: Readonly<Record<string, string>> = {
+const SUPPORTED_FEATURES: Readonly<Record<string, string>> = {
   'offsets-for-times-supported': 'True',
   'cluster-id-supported': 'True',
   'expect-record-too-large-exception': 'False',
@@ -39,7 +39,7 @@ export async function runSuites(report: Report, isChosen: (name: string) => bool
 async function runCompatibilityTest(brokers: string): Promise<void> {
   await using client = createClient({ bootstrap: brokers })
   await client.admin.createTopic({ name: 'compatibility', partitionCount: 1, replicationFactor: BROKER_COUNT })
-  const flags = Object.entries(FEATURES).flatMap(([name, value]) => [`--${name}`, value])
+  const flags = Object.entries(SUPPORTED_FEATURES).flatMap(([name, value]) => [`--${name}`, value])
   const args = ['--bootstrap-server', brokers, '--topic', 'compatibility', '--num-cluster-nodes', String(BROKER_COUNT)]
   await outputOf([
     'java',

@@ -43,7 +43,7 @@ export class ToolProcess implements AsyncDisposable {
     const outcome = this.#nextOutcome()
     this.#java.stdin!.write(`${words.join(' ')}\n`)
     const [status = '', stdout = '', stderr = ''] = (await outcome).slice(1).split(' ')
-    return { status, stdout: textOf(stdout), stderr: textOf(stderr) }
+    return { status, stdout: decodeBase64(stdout), stderr: decodeBase64(stderr) }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -68,6 +68,6 @@ export async function runInOwnProcess(mainClass: string, args: readonly string[]
   return { status: String(status ?? 'late'), stdout, stderr }
 }
 
-function textOf(word: string): string {
+function decodeBase64(word: string): string {
   return Buffer.from(word, 'base64').toString()
 }

@@ -7,7 +7,7 @@ export interface ToolStep {
   /** @param directory the directory that contains {@link TOOL_FILES} */
   readonly args: (brokers: string, directory: string) => readonly string[]
   readonly input?: string
-  /** Numbers and ids that differ between runs, in addition to {@link MASKS}. */
+  /** Patterns and replacements for output that differs between runs. They apply in addition to {@link MASKS}. */
   readonly masks?: readonly (readonly [RegExp, string])[]
   /** Sorts the output lines before comparing, for lists in arbitrary order. */
   readonly isSorted?: boolean
@@ -17,11 +17,11 @@ export interface ToolStep {
   readonly difference?: string
 }
 
-const TOOLS = 'org.apache.kafka.tools'
+const TOOLS_PACKAGE = 'org.apache.kafka.tools'
 const TOPIC = 'tools'
 const GROUP = 'tool-readers'
 
-/** Output that differs between any two clusters. */
+/** Patterns and replacements for output that differs between any two clusters. */
 export const MASKS: readonly (readonly [RegExp, string])[] = [
   [/^\S+T\S+Z main ERROR .*$/gm, ''],
   [/TopicId: \S+/g, 'TopicId: ID'],
@@ -32,30 +32,30 @@ export const MASKS: readonly (readonly [RegExp, string])[] = [
   [/[ \t]+/g, ' '],
 ]
 /** Masks for measured rates and times. */
-const MEASURED: NonNullable<ToolStep['masks']> = [
+const MEASUREMENT_MASKS: NonNullable<ToolStep['masks']> = [
   [/\d+[.,]\d+/g, 'N'],
   [/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d+/g, 'TIME'],
   [/\b\d+ ms/g, 'N ms'],
   [/(?<=, )-?\d+(?=,|$)/gm, 'N'],
 ]
 
-function topics(what: string, args: readonly string[], rest: Partial<ToolStep> = {}): ToolStep {
-  const all = (brokers: string) => ['--bootstrap-server', brokers, ...args]
-  return { name: `kafka-topics: ${what}`, mainClass: `${TOOLS}.TopicCommand`, args: all, ...rest }
+function topics(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
+  const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...args]
+  return { name: `kafka-topics: ${action}`, mainClass: `${TOOLS_PACKAGE}.TopicCommand`, args: argsFor, ...overrides }
 }
 
-function groups(what: string, args: readonly string[], rest: Partial<ToolStep> = {}): ToolStep {
-  const all = (brokers: string) => ['--bootstrap-server', brokers, ...args]
+function groups(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
+  const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...args]
   return {
-    name: `kafka-consumer-groups: ${what}`,
-    mainClass: `${TOOLS}.consumer.group.ConsumerGroupCommand`,
-    args: all,
-    ...rest,
+    name: `kafka-consumer-groups: ${action}`,
+    mainClass: `${TOOLS_PACKAGE}.consumer.group.ConsumerGroupCommand`,
+    args: argsFor,
+    ...overrides,
   }
 }
 
-function configs(what: string, args: readonly string[], rest: Partial<ToolStep> = {}): ToolStep {
-  const all = (brokers: string) => [
+function configs(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
+  const argsFor = (brokers: string) => [
     '--bootstrap-server',
     brokers,
     '--entity-type',
@@ -64,34 +64,49 @@ function configs(what: string, args: readonly string[], rest: Partial<ToolStep> 
     TOPIC,
     ...args,
   ]
-  return { name: `kafka-configs: ${what}`, mainClass: `${TOOLS}.ConfigCommand`, args: all, ...rest }
+  return { name: `kafka-configs: ${action}`, mainClass: `${TOOLS_PACKAGE}.ConfigCommand`, args: argsFor, ...overrides }
 }
 
-function brokerConfigs(what: string, args: readonly string[], rest: Partial<ToolStep> = {}): ToolStep {
+function brokerConfigs(action: string, args: readonly string[], overrides: Partial<ToolStep> = {}): ToolStep {
   const entity = ['--entity-type', 'brokers', '--entity-default']
-  const all = (brokers: string) => ['--bootstrap-server', brokers, ...entity, ...args]
-  return { name: `kafka-configs of brokers: ${what}`, mainClass: `${TOOLS}.ConfigCommand`, args: all, ...rest }
+  const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...entity, ...args]
+  return {
+    name: `kafka-configs of brokers: ${action}`,
+    mainClass: `${TOOLS_PACKAGE}.ConfigCommand`,
+    args: argsFor,
+    ...overrides,
+  }
 }
 
-function users(what: string, args: readonly string[]): ToolStep {
+function users(action: string, args: readonly string[]): ToolStep {
   const entity = ['--entity-type', 'users', '--entity-name', 'alice']
-  const all = (brokers: string) => ['--bootstrap-server', brokers, ...entity, ...args]
-  return { name: `kafka-configs of users: ${what}`, mainClass: `${TOOLS}.ConfigCommand`, args: all, isSorted: true }
+  const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...entity, ...args]
+  return {
+    name: `kafka-configs of users: ${action}`,
+    mainClass: `${TOOLS_PACKAGE}.ConfigCommand`,
+    args: argsFor,
+    isSorted: true,
+  }
 }
 
-function acls(what: string, args: readonly string[]): ToolStep {
-  const all = (brokers: string) => ['--bootstrap-server', brokers, ...args]
-  return { name: `kafka-acls: ${what}`, mainClass: `${TOOLS}.AclCommand`, args: all, isSorted: true }
+function acls(action: string, args: readonly string[]): ToolStep {
+  const argsFor = (brokers: string) => ['--bootstrap-server', brokers, ...args]
+  return { name: `kafka-acls: ${action}`, mainClass: `${TOOLS_PACKAGE}.AclCommand`, args: argsFor, isSorted: true }
 }
 
-function tool(name: string, mainClass: string, args: ToolStep['args'], rest: Partial<ToolStep> = {}): ToolStep {
-  return { name, mainClass: `${TOOLS}.${mainClass}`, args, ...rest }
+function tool(name: string, mainClass: string, args: ToolStep['args'], overrides: Partial<ToolStep> = {}): ToolStep {
+  return { name, mainClass: `${TOOLS_PACKAGE}.${mainClass}`, args, ...overrides }
 }
 
-const KEYED = ['--reader-property', 'parse.key=true', '--reader-property', 'key.separator=:']
-const PRINTED = ['--formatter-property', 'print.key=true', '--formatter-property', 'print.offset=true']
+const PARSE_KEY_ARGS = ['--reader-property', 'parse.key=true', '--reader-property', 'key.separator=:']
+const PRINT_KEY_AND_OFFSET_ARGS = [
+  '--formatter-property',
+  'print.key=true',
+  '--formatter-property',
+  'print.offset=true',
+]
 const NEW_PROTOCOL = ['--command-property', 'group.protocol=consumer']
-const LOG_DIRS: NonNullable<ToolStep['masks']> = [
+const LOG_DIR_MASKS: NonNullable<ToolStep['masks']> = [
   [/"(logDir|broker)":("[^"]*"|\d+)/g, '"$1":N'],
   [/"size":\d+/g, '"size":N'],
 ]
@@ -102,7 +117,7 @@ export const TOOL_FILES: Readonly<Record<string, object>> = {
   'elections.json': { partitions: [{ topic: 'verified', partition: 0 }] },
 }
 const READ_ACCESS = ['--topic', TOPIC, '--group', '*']
-const CONSUMED = ['--topic', TOPIC, '--from-beginning', '--timeout-ms', '90000']
+const CONSUME_ARGS = ['--topic', TOPIC, '--from-beginning', '--timeout-ms', '90000']
 
 export const TOOL_STEPS: readonly ToolStep[] = [
   topics('create', [
@@ -123,7 +138,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   tool(
     'kafka-console-producer',
     'ConsoleProducer',
-    (brokers) => ['--bootstrap-server', brokers, '--topic', TOPIC, ...KEYED],
+    (brokers) => ['--bootstrap-server', brokers, '--topic', TOPIC, ...PARSE_KEY_ARGS],
     {
       input: 'a:one\nb:two\nc:three\n',
     },
@@ -131,7 +146,16 @@ export const TOOL_STEPS: readonly ToolStep[] = [
   tool(
     'kafka-console-consumer',
     'consumer.ConsoleConsumer',
-    (brokers) => ['--bootstrap-server', brokers, '--group', GROUP, '--max-messages', '3', ...PRINTED, ...CONSUMED],
+    (brokers) => [
+      '--bootstrap-server',
+      brokers,
+      '--group',
+      GROUP,
+      '--max-messages',
+      '3',
+      ...PRINT_KEY_AND_OFFSET_ARGS,
+      ...CONSUME_ARGS,
+    ],
     { isSorted: true },
   ),
   tool(
@@ -145,7 +169,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       '--max-messages',
       '3',
       ...NEW_PROTOCOL,
-      ...CONSUMED,
+      ...CONSUME_ARGS,
     ],
     { isSorted: true },
   ),
@@ -156,7 +180,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       ...['--topic', TOPIC, '--num-records', '3000', '--record-size', '100', '--throughput', '-1'],
       ...['--producer-props', `bootstrap.servers=${brokers}`],
     ],
-    { masks: MEASURED },
+    { masks: MEASUREMENT_MASKS },
   ),
   tool(
     'kafka-consumer-perf-test',
@@ -175,13 +199,13 @@ export const TOOL_STEPS: readonly ToolStep[] = [
         '20000',
       ],
     ],
-    { masks: MEASURED },
+    { masks: MEASUREMENT_MASKS },
   ),
   tool(
     'kafka-verifiable-producer',
     'VerifiableProducer',
     (brokers) => [...['--bootstrap-server', brokers, '--topic', 'verified', '--max-messages', '5', '--acks', '-1']],
-    { masks: MEASURED, isSorted: true, needsOwnProcess: true },
+    { masks: MEASUREMENT_MASKS, isSorted: true, needsOwnProcess: true },
   ),
   tool('kafka-verifiable-consumer', 'VerifiableConsumer', (brokers) => [
     ...[
@@ -224,7 +248,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     'LogDirsCommand',
     (brokers) => ['--bootstrap-server', brokers, '--describe', '--broker-list', '1', '--topic-list', 'verified'],
     {
-      masks: LOG_DIRS,
+      masks: LOG_DIR_MASKS,
     },
   ),
   tool('kafka-leader-election', 'LeaderElectionCommand', (brokers, directory) => [

@@ -10,7 +10,7 @@ import { MASKS, TOOL_FILES, TOOL_STEPS, type ToolStep } from './tool-steps.ts'
 /** Only this many characters from the end of a tool's stderr are compared, because it also holds warnings and logs. */
 const STDERR_CHARACTERS_MAX = 2000
 /** A tool that cannot start prints the same for both brokers, which must not count as a pass. */
-const NO_TOOL = /ClassNotFoundException/
+const MISSING_TOOL_PATTERN = /ClassNotFoundException/
 
 export async function compareTools(report: Report, isChosen: (name: string) => boolean): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
@@ -19,15 +19,15 @@ export async function compareTools(report: Report, isChosen: (name: string) => b
   try {
     await using reference = await startReference()
     await using stratalog = await startStratalog(3)
-    await using first = await ToolProcess.start()
-    await using second = await ToolProcess.start()
+    await using kafkaTools = await ToolProcess.start()
+    await using stratalogTools = await ToolProcess.start()
     for (const step of TOOL_STEPS) {
       if (!isChosen(step.name)) continue
       const [expected, found] = await Promise.all([
-        printedBy(step, first, reference.brokers, directory),
-        printedBy(step, second, stratalog.brokers, directory),
+        normalizedOutputOf(step, kafkaTools, reference.brokers, directory),
+        normalizedOutputOf(step, stratalogTools, stratalog.brokers, directory),
       ])
-      if (NO_TOOL.test(expected)) report.failed(step.name, `Kafka has no such tool:\n${expected}`)
+      if (MISSING_TOOL_PATTERN.test(expected)) report.failed(step.name, `Kafka has no such tool:\n${expected}`)
       else if (expected === found) report.passed(step.name)
       else if (step.difference !== undefined) report.passed(step.name, `differs: ${step.difference}`)
       else report.failed(step.name, `Kafka:\n${expected}\nStratalog:\n${found}`)
@@ -37,7 +37,12 @@ export async function compareTools(report: Report, isChosen: (name: string) => b
   }
 }
 
-async function printedBy(step: ToolStep, tools: ToolProcess, brokers: string, directory: string): Promise<string> {
+async function normalizedOutputOf(
+  step: ToolStep,
+  tools: ToolProcess,
+  brokers: string,
+  directory: string,
+): Promise<string> {
   const { mainClass, args, input = '', masks = [], isSorted = false } = step
   const run = step.needsOwnProcess === true ? runInOwnProcess : tools.run.bind(tools)
   const { status, stdout, stderr } = await run(mainClass, args(brokers, directory), input)

@@ -28,18 +28,18 @@ export async function startProcesses(dataDir: string): Promise<Brokers> {
 export async function startInProcess(dataDir: string): Promise<Brokers> {
   const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
   const started = plan.map(async ({ brokerId, settings }) => {
-    const own = { 'broker.id': brokerId, ...settings }
-    const options = { dataDir: join(dataDir, `broker-${brokerId}`), settings: own }
-    return [brokerId, { own, options, broker: await startTestBroker(options) }] as const
+    const baseSettings = { 'broker.id': brokerId, ...settings }
+    const options = { dataDir: join(dataDir, `broker-${brokerId}`), settings: baseSettings }
+    return [brokerId, { own: baseSettings, options, broker: await startTestBroker(options) }] as const
   })
   const brokers = new Map(await Promise.all(started))
   return {
     addresses: new Map(Array.from(brokers, ([brokerId, { broker }]) => [brokerId, broker.bootstrap])),
     restart: async (brokerId, changes) => {
-      const { own, options, broker } = brokers.get(brokerId)!
+      const { own: baseSettings, options, broker } = brokers.get(brokerId)!
       await broker.stop()
-      const settings = { ...own, listen: broker.bootstrap, ...changes }
-      brokers.set(brokerId, { own, options, broker: await startTestBroker({ ...options, settings }) })
+      const settings = { ...baseSettings, listen: broker.bootstrap, ...changes }
+      brokers.set(brokerId, { own: baseSettings, options, broker: await startTestBroker({ ...options, settings }) })
     },
     [Symbol.asyncDispose]: async () => {
       await Promise.all(Array.from(brokers.values(), ({ broker }) => broker.close()))

@@ -16,7 +16,7 @@ import { IS_DEEP } from '@stratalog/test-support'
 import { outputOf } from '../kafka-compat/run-process.ts'
 import { type Brokers, startInProcess, startProcesses } from './brokers.ts'
 import {
-  type Access,
+  type ConnectionSettings,
   openClient,
   openKafkaSender,
   openStratalogSender,
@@ -90,7 +90,7 @@ async function restartAll(brokers: Brokers, step: Settings, client: Client): Pro
   }
 }
 
-async function readAll(access: Access): Promise<readonly string[]> {
+async function readAll(access: ConnectionSettings): Promise<readonly string[]> {
   await using client = openClient(access)
   await using consumer = createConsumer(client)
   const values: string[] = []
@@ -104,7 +104,7 @@ async function readAll(access: Access): Promise<readonly string[]> {
  * Creates the cluster's security files.
  * @returns the administrator's connection settings.
  */
-async function initSecurity({ addresses }: Brokers, { admin }: Client): Promise<Access> {
+async function initSecurity({ addresses }: Brokers, { admin }: Client): Promise<ConnectionSettings> {
   const { clusterId } = await admin.describeCluster()
   const hosts = Array.from(addresses, ([brokerId, address]) => ['--broker', `${brokerId}=${address}`])
   await stratalog(['security', 'init', '--dir', files, '--cluster-id', clusterId, ...hosts.flat()])
@@ -121,7 +121,7 @@ async function initSecurity({ addresses }: Brokers, { admin }: Client): Promise<
  * Creates a user that may write and read.
  * @returns its connection settings.
  */
-async function addUser({ admin }: Client, { bootstrap, secured }: Access): Promise<Access> {
+async function addUser({ admin }: Client, { bootstrap, secured }: ConnectionSettings): Promise<ConnectionSettings> {
   const [user, password] = ['app', 'secret of app']
   await admin.security.setPassword(user, password)
   const to = (resourceType: 'topic' | 'group', name: string, operation: 'read' | 'write' | 'describe') =>
@@ -140,7 +140,7 @@ async function addUser({ admin }: Client, { bootstrap, secured }: Access): Promi
 
 test('an open cluster is secured by rolling restarts, and no client fails or misses a record', async () => {
   await using brokers = await (IS_DEEP ? startProcesses : startInProcess)(join(directory, 'data'))
-  const open: Access = { bootstrap: [...brokers.addresses.values()].join(',') }
+  const open: ConnectionSettings = { bootstrap: [...brokers.addresses.values()].join(',') }
   await using stranger = openClient(open)
   await healthy(stranger)
   await stranger.admin.upgradeCluster()

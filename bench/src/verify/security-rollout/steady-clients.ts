@@ -6,7 +6,7 @@ import { createProducer } from '@stratalog/producer'
 import { Kafka, logLevel } from 'kafkajs'
 
 /** The connection settings of an application. */
-export interface Access {
+export interface ConnectionSettings {
   readonly bootstrap: string
   /** Absent for a connection without TLS and authentication. */
   readonly secured?: { readonly ca: string; readonly user: string; readonly password: string }
@@ -14,17 +14,17 @@ export interface Access {
 
 /** Sends a record, and resolves when a majority of its replicas have it. */
 type Send = (value: string) => Promise<void>
-type Sending = Send & AsyncDisposable
-type OpenSender = (access: Access, topic: string) => Promise<Sending>
+type DisposableSend = Send & AsyncDisposable
+type OpenSender = (access: ConnectionSettings, topic: string) => Promise<DisposableSend>
 
 /**
  * Retries for two minutes, like Kafka's Java client. By default kafkajs gives up after ten seconds without a leader.
  */
 const RETRY = { initialRetryTime: 300, maxRetryTime: 10_000, retries: 16 } as const
 /** Time between two records of a writer. */
-const PACE_MS = 100
+const SEND_INTERVAL_MS = 100
 
-export function openClient({ bootstrap, secured }: Access): Client {
+export function openClient({ bootstrap, secured }: ConnectionSettings): Client {
   if (secured === undefined) return createClient({ bootstrap })
   const { ca, user, password } = secured
   return createClient({ bootstrap, tls: { ca }, auth: { user, password } })
@@ -78,7 +78,7 @@ export class SteadyWriter {
     return this.#acknowledged
   }
 
-  start(access: Access): void {
+  start(access: ConnectionSettings): void {
     this.#isStopping = false
     this.#writing = this.#write(access)
     // `stop` rethrows the error.
@@ -91,13 +91,13 @@ export class SteadyWriter {
     await this.#writing
   }
 
-  async #write(access: Access): Promise<void> {
+  async #write(access: ConnectionSettings): Promise<void> {
     await using send = await this.#open(access, this.#topic)
     while (!this.#isStopping) {
       const value = `${this.#name} ${this.#acknowledged.length}`
       await send(value)
       this.#acknowledged.push(value)
-      await delay(PACE_MS)
+      await delay(SEND_INTERVAL_MS)
     }
   }
 }
@@ -120,7 +120,7 @@ export class SteadyReader {
     return this.#values
   }
 
-  async start(access: Access): Promise<void> {
+  async start(access: ConnectionSettings): Promise<void> {
     const client = openClient(access)
     const consumer = createConsumer(client)
     const subscription = await consumer.subscribe({ group: this.#group, topics: [this.#topic], from: 'earliest' })

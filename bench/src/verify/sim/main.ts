@@ -46,9 +46,9 @@ function integerOption(name: keyof typeof OPTIONS, value: unknown, min: number):
   process.exit(2)
 }
 
-const { values, rest } = parse(process.argv.slice(2).filter((each) => each !== '--'))
+const { values, rest: remainingArgs } = parse(process.argv.slice(2).filter((each) => each !== '--'))
 const { partitions, transactions, 'power-losses': powerLosses, 'every-fault': everyFault } = values
-const loaded = (base: BrokerSimulator): BrokerSimulator => {
+const withCommandLineOptions = (base: BrokerSimulator): BrokerSimulator => {
   const simulator = values['hanging-disks'] ? withHangingDisks(base) : base
   const sized =
     partitions === undefined
@@ -56,10 +56,15 @@ const loaded = (base: BrokerSimulator): BrokerSimulator => {
       : withPartitions(simulator, integerOption('partitions', partitions, DRAWN_PARTITIONS_MAX))
   return transactions ? withTransactions(sized) : sized
 }
-if (powerLosses === undefined) await runSimCommand(loaded(everyFault ? everyFaultSimulator : brokerSimulator), rest)
+if (powerLosses === undefined)
+  await runSimCommand(withCommandLineOptions(everyFault ? everyFaultSimulator : brokerSimulator), remainingArgs)
 else {
   const count = integerOption('power-losses', powerLosses, 1)
   const isEnough = ({ faults }: { readonly faults: ReadonlyMap<string, number> }): boolean =>
     (faults.get('power-loss-all') ?? 0) >= count
-  await runSimCommand({ ...loaded(powerLossSimulator), isEnough }, ['--minutes', 'Infinity', ...rest])
+  await runSimCommand({ ...withCommandLineOptions(powerLossSimulator), isEnough }, [
+    '--minutes',
+    'Infinity',
+    ...remainingArgs,
+  ])
 }

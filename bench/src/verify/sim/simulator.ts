@@ -48,7 +48,7 @@ function everyFaultOptions(seed: number): BrokerSimOptions {
   }
 }
 
-/** Largest number of partitions that a seed draws without `--partitions`. */
+/** The largest partition count that is randomly chosen for a seed without `--partitions`. */
 export const DRAWN_PARTITIONS_MAX = 6
 
 /**
@@ -59,8 +59,8 @@ const FAULTY_MS_MAX = 20_000
 const FAULT_EVERY_MS_MAX = 1500
 
 /**
- * Runs the same seeds with `partitionCount` partitions. The partitions beyond those that the seed draws are mostly
- * idle.
+ * Runs the same seeds with `partitionCount` partitions. Partitions in excess of the seed's own partition count are
+ * mostly idle.
  */
 export function withPartitions(simulator: BrokerSimulator, partitionCount: number): BrokerSimulator {
   return withChangedOptions(simulator, `--partitions ${partitionCount}`, (options) => {
@@ -87,9 +87,9 @@ export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
  */
 export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
   return withChangedOptions(simulator, '--hanging-disks', (options) => {
-    const others = options.faults.filter((kind) => kind !== 'hanging-disk')
-    const hangs = Array.from({ length: Math.ceil(others.length / 2) || 1 }, () => 'hanging-disk' as const)
-    return { ...options, faults: [...others, ...hangs], partitionsPerTopic: 3 }
+    const otherFaults = options.faults.filter((kind) => kind !== 'hanging-disk')
+    const hangs = Array.from({ length: Math.ceil(otherFaults.length / 2) || 1 }, () => 'hanging-disk' as const)
+    return { ...options, faults: [...otherFaults, ...hangs], partitionsPerTopic: 3 }
   })
 }
 

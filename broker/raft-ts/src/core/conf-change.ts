@@ -37,10 +37,11 @@ export interface ConfState {
   readonly learners: readonly NodeId[]
   /** Voters of the outgoing set that become learners when the joint configuration is left. */
   readonly learnersNext: readonly NodeId[]
+  /** Whether the leader leaves the joint configuration automatically. */
   readonly autoLeave: boolean
 }
 
-/** Shared to save memory, because a host may have thousands of groups. */
+/** An empty list that is shared to save memory, because a host may have thousands of groups. */
 const NO_NODES: readonly NodeId[] = []
 
 /** Creates a non-joint configuration, such as the one that bootstraps a new group. */

@@ -38,8 +38,8 @@ function switchTo<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'c
   raft.wake()
   // Treat new members as if they had just responded, so that they count as alive until they time out.
   for (const peer of raft.tracker.members) peer.heardAt = Math.min(peer.heardAt, raft.ticks)
-  const own = raft.tracker.get(raft.id)
-  if (own === undefined || own.learner) {
+  const selfProgress = raft.tracker.get(raft.id)
+  if (selfProgress === undefined || selfProgress.learner) {
     // This leader has committed its own removal or demotion, so another voter must take over.
     if (raft.options.stepDownOnRemoval) becomeFollower(raft, raft.term, NO_NODE)
     return

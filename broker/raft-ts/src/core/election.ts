@@ -42,13 +42,13 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
   const lastEnd = raft.log.lastEnd()
   const lastTerm = raft.log.lastTerm()
   const request = kind === 'pre-vote' ? 'pre-vote-request' : 'vote-request'
-  // Request votes only once the log is durable. Otherwise this node could crash, lose entries, and then be elected by
-  // votes that were cast for its longer log.
+  // Hold the vote requests until the log is durable. Otherwise this node could crash, lose entries, and then be
+  // elected by votes that were cast for its longer log.
   const held = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())
   for (const id of raft.tracker.ids) {
     if (!isVoter(raft.confState, id)) continue
     if (id === raft.id) {
-      // Its own vote counts only once it is durable, too.
+      // The candidate's own vote also counts only once it is durable.
       respond(raft, kind === 'pre-vote' ? 'pre-vote-response' : 'vote-response', raft.id, term, true)
       continue
     }
@@ -107,16 +107,16 @@ export function learnCommit<D>(raft: Raft<D>, message: VoteRequestMessage | Vote
   if (raft.role !== 'follower' && log.hasUnappliedConfigEntry()) becomeFollower(raft, raft.term, NO_NODE)
 }
 
-/** Whether a leader was heard from too recently for another election (dissertation 4.2.3). */
-export function leaderIsProtected<D>(raft: Raft<D>): boolean {
+/** Whether this node heard from its leader so recently that it must ignore vote requests (dissertation 4.2.3). */
+export function isInLeaderLease<D>(raft: Raft<D>): boolean {
   return raft.options.checkQuorum && raft.leaderId !== NO_NODE && raft.electionElapsed < raft.options.electionTicks
 }
 
 export function handleVoteRequest<D>(raft: Raft<D>, message: VoteRequestMessage): void {
   const preVote = message.type === 'pre-vote-request'
-  const free = raft.vote === NO_NODE && raft.leaderId === NO_NODE
-  const mayVote = raft.vote === message.from || free || (preVote && message.term > raft.term)
-  // Learners vote too: one may have been promoted without knowing it yet, and be needed for a majority.
+  const hasNoVoteOrLeader = raft.vote === NO_NODE && raft.leaderId === NO_NODE
+  const mayVote = raft.vote === message.from || hasNoVoteOrLeader || (preVote && message.term > raft.term)
+  // Learners vote too, because a learner may have been promoted without knowing it, and be needed for a majority.
   const granted = mayVote && raft.log.isUpToDate(message.lastEnd, message.lastTerm)
   if (mayVote && !granted && isLeaderLost(raft)) campaignNext(raft)
   if (raft.tracing) traceVote(raft, message, granted ? 'vote-cast' : 'vote-rejected')
@@ -129,7 +129,7 @@ export function handleVoteRequest<D>(raft: Raft<D>, message: VoteRequestMessage)
   }
 }
 
-/** Whether the leader's node is reported lost, and no other leader is known. */
+/** Whether the application has reported the current leader as unreachable, with `peerLost`. */
 export function isLeaderLost<D>(raft: Raft<D>): boolean {
   return raft.tracker.isLost(raft.leaderId)
 }
@@ -205,8 +205,15 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
  */
 function campaignInOrderIfSplit<D>(raft: Raft<D>): void {
   const { tracker, confState, id } = raft
-  const silent = tracker.ids.filter((other) => other !== id && isVoter(confState, other) && !tracker.votes.has(other))
-  if (silent.length === 0 || !silent.every((other) => tracker.isLost(other)) || !raft.promotable()) return
-  const waitTicks = successionTicks(raft.group, confState, silent[0]!, id) + raft.priorityTicks()
+  const unresponsiveVoters = tracker.ids.filter(
+    (other) => other !== id && isVoter(confState, other) && !tracker.votes.has(other),
+  )
+  if (
+    unresponsiveVoters.length === 0 ||
+    !unresponsiveVoters.every((other) => tracker.isLost(other)) ||
+    !raft.promotable()
+  )
+    return
+  const waitTicks = successionTicks(raft.group, confState, unresponsiveVoters[0]!, id) + raft.priorityTicks()
   raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + waitTicks)
 }

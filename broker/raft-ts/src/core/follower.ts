@@ -7,7 +7,7 @@ import { startElection } from './election.ts'
 import { NO_NODE, type Position } from './ids.ts'
 import type { AppendMessage, HeartbeatMessage, Message, QuiesceMessage, SnapshotMessage } from './messages.ts'
 import type { Raft } from './raft.ts'
-import { hasTarget, noteTarget, requestTarget } from './recovery.ts'
+import { hasRecoveryTarget, recordRecoveryTarget, requestRecoveryTarget } from './recovery.ts'
 import { acceptAppend } from './replication.ts'
 import { ACCEPTED, type StepResult } from './results.ts'
 import type { Snapshot } from './storage.ts'
@@ -30,7 +30,7 @@ export function stepFollower<D>(raft: Raft<D>, message: Message<D>): StepResult 
       return ACCEPTED
     case 'timeout-now':
       if (raft.tracing) raft.trace({ kind: 'timeout-now-received', peer: message.from })
-      // Requested by the leader: no pre-vote, and other nodes may abandon the leader immediately.
+      // The leader requested this election, so it needs no pre-vote, and other nodes may vote immediately.
       startElection(raft, 'transfer')
       return ACCEPTED
     case 'read-response':
@@ -54,9 +54,9 @@ export function isFromLeader<D>(message: Message<D>): boolean {
 export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepResult {
   const log = raft.log
   const { prev, prevTerm, entries } = message
-  noteTarget(raft, message)
+  recordRecoveryTarget(raft, message)
   if (prev < log.committed) {
-    // Committed entries are in the leader's log too, so only later ones can be new.
+    // Committed entries already match the leader's log, so only the rest of the entries can be new.
     const rest = entries.filter(({ base }) => base >= log.committed)
     if (rest.length > 0 && rest[0]!.base === log.committed) {
       return handleAppend(raft, { ...message, prev: log.committed, prevTerm: log.termAt(log.committed), entries: rest })
@@ -92,8 +92,8 @@ export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepR
 /** Commits up to `position`, rounded down to an entry boundary because entries are applied whole. */
 function commitToBoundary<D>({ log }: Raft<D>, position: Position): void {
   if (position <= log.committed) return
-  const inside = position < log.lastEnd() && log.insideEntry(position)
-  log.commitTo(inside ? log.boundaryAtOrBelow(position) : position)
+  const isInsideEntry = position < log.lastEnd() && log.insideEntry(position)
+  log.commitTo(isInsideEntry ? log.boundaryAtOrBelow(position) : position)
 }
 
 function appendDefect<D>(raft: Raft<D>, base: Position, conflicting: boolean): string | null {
@@ -116,7 +116,7 @@ function rejectAppend<D>(raft: Raft<D>, message: AppendMessage<D>, ownTerm: numb
     const { from, prev, prevTerm } = message
     raft.trace({ kind: 'append-rejected', from, prev, prevTerm, ownTerm: Math.max(0, ownTerm) })
   }
-  // Entries with a later term than the leader has at `prev` cannot be in its log: skip them all at once.
+  // Entries with a later term than the leader's term at `prev` cannot match its log, so the hint skips them all.
   const hint = log.lastAtMostTerm(Math.min(message.prev, log.lastEnd()), message.prevTerm)
   raft.sendAfterPersist({
     ...raft.envelope(message.from),
@@ -131,10 +131,10 @@ function rejectAppend<D>(raft: Raft<D>, message: AppendMessage<D>, ownTerm: numb
 
 /** Advances the commit position and responds. */
 export function handleHeartbeat<D>(raft: Raft<D>, message: HeartbeatMessage): StepResult {
-  if (raft.recovery !== null && (!hasTarget(raft) || message.commit > raft.log.lastEnd())) {
+  if (raft.recovery !== null && (!hasRecoveryTarget(raft) || message.commit > raft.log.lastEnd())) {
     // The leader still assumes that this node has entries that it may have lost.
     sendHeartbeatResponse(raft, message.from, message.readRound)
-    requestTarget(raft, message.from)
+    requestRecoveryTarget(raft, message.from)
     return ACCEPTED
   }
   if (message.commit > raft.log.lastEnd()) {
@@ -153,7 +153,7 @@ function sendHeartbeatResponse<D>(raft: Raft<D>, to: number, readRound: number):
 /** Becomes quiescent if this log equals the leader's. Otherwise responds, which wakes the leader. */
 export function handleQuiesce<D>(raft: Raft<D>, message: QuiesceMessage): void {
   const log = raft.log
-  // A node that does not know its group's members must receive them, even if there are no entries.
+  // A node without a configuration never counts as up to date, because it must still receive the configuration.
   const same = raft.confState.voters.length > 0 && log.lastEnd() === message.end && log.lastTerm() === message.endTerm
   // A quiescent leader has committed all of its log.
   if (same) log.commitTo(message.end)
@@ -187,7 +187,7 @@ function reportLongerLog<D>(raft: Raft<D>, message: QuiesceMessage): void {
   })
 }
 
-/** Forgets its leader, so that it can vote for another immediately. */
+/** Makes a follower forget its leader, so that it can vote for another candidate immediately. */
 export function forgetLeader<D>(raft: Raft<D>): void {
   if (raft.role !== 'follower') return
   if (raft.options.readOnly === 'lease') {

@@ -18,7 +18,7 @@ export type Position = number
 /** Election term; integer 0..2^31-1, 0 = before any election. */
 export type Term = number
 
-/** "No node" inside the core; public types use `null`. */
+/** Stands for "no node" inside the core. Public types use `null` instead. */
 export const NO_NODE: NodeId = -1
 
 /** The largest term. Formats that embed Raft store terms as int32, such as Kafka's leader epoch. */

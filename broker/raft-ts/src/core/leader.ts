@@ -5,7 +5,7 @@
 import { NO_NODE, type NodeId, type Position } from './ids.ts'
 import type { AppendAcceptedMessage, AppendRejectedMessage, HeartbeatResponseMessage, Message } from './messages.ts'
 import type { Progress } from './progress.ts'
-import { takeForwarded } from './proposals.ts'
+import { handleForwardedProposal } from './proposals.ts'
 import { handleQuiesceAck } from './quiescence.ts'
 import type { Raft } from './raft.ts'
 import { addRead, releaseReads, startWaitingReads } from './read-index.ts'
@@ -36,7 +36,7 @@ export function stepLeader<D>(raft: Raft<D>, message: Message<D>): StepResult {
       if (peer !== undefined) markActive(raft, peer)
       return ACCEPTED
     case 'forward-proposal':
-      takeForwarded(raft, message)
+      handleForwardedProposal(raft, message)
       return ACCEPTED
     case 'read-request':
       addRead(raft, message.context, message.from)
@@ -78,9 +78,9 @@ function handleAccepted<D>(raft: Raft<D>, peer: Progress, message: AppendAccepte
   markActive(raft, peer)
   handleQuiesceAck(raft, peer)
   // A duplicate acknowledgement also ends probing; otherwise a briefly unreachable peer would stay in the probe state.
-  const repeated =
+  const isDuplicateEndingProbe =
     peer.match === end && (peer.state === 'probe' || (peer.state === 'snapshot' && end >= peer.pendingSnapshot))
-  if (!peer.maybeUpdate(end) && !repeated) return ACCEPTED
+  if (!peer.maybeUpdate(end) && !isDuplicateEndingProbe) return ACCEPTED
   if (peer.state === 'probe') {
     peer.becomeReplicate()
   } else if (peer.state === 'snapshot') {
@@ -107,7 +107,7 @@ function handleAccepted<D>(raft: Raft<D>, peer: Progress, message: AppendAccepte
   return ACCEPTED
 }
 
-/** The entry boundary up to which an acknowledgement confirms the peer's log; null if `end` is inside an entry. */
+/** Returns the entry boundary up to which the peer's log is confirmed, or null if `end` is inside an entry. */
 function acceptedEnd<D>(raft: Raft<D>, peer: Progress, end: Position): Position | null {
   const log = raft.log
   if (end <= peer.match || end === log.lastEnd() || end < log.start()) return end
@@ -134,7 +134,7 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
   const { prev, hint, hintTerm } = message
   if (raft.tracing) raft.trace({ kind: 'rejection-received', from: message.from, prev, hint, hintTerm })
   if (message.unconfigured) {
-    // A peer with a nonzero match already has the configuration, so its rejection is outdated.
+    // If `match` is nonzero, the peer already has the configuration and this rejection is outdated.
     if (peer.state !== 'snapshot' && peer.match === 0) sendInitialSnapshot(raft, peer)
     return
   }
@@ -180,7 +180,7 @@ function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: Hear
   markActive(raft, peer)
   let isProbeInFlight = peer.state === 'probe' && peer.flowPaused && !peer.mayRepeatProbe()
   peer.flowPaused = false
-  if (raft.ticks - peer.handOverAt >= raft.options.electionTicks) {
+  if (raft.ticks - peer.emptySnapshotSentAt >= raft.options.electionTicks) {
     // The loss of a snapshot without data is not reported, so assume that it was lost after an election timeout.
     peer.pendingSnapshot = 0
     peer.becomeProbe()

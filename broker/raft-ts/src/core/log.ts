@@ -31,7 +31,7 @@ export class RaftLog<D> {
   applying: Position
   /** End of the entries reported as applied. */
   applied: Position
-  /** End of the last config entry in force. */
+  /** End of the last config entry that is in effect. */
   confPosition: Position
   /** End of the newest config entry applied since this node was created; 0 if none was. */
   confChangedAt: Position = 0
@@ -56,7 +56,7 @@ export class RaftLog<D> {
     this.confPosition = initial.confPosition ?? start
     this.#submittedEnd = end
     this.#applyingBytesMax = applyingBytesMax
-    if (initial.configEntries !== undefined) this.#noteConfigEntries(initial.configEntries)
+    if (initial.configEntries !== undefined) this.#trackConfigEntries(initial.configEntries)
     else this.#findConfigEntries(Math.max(start, this.confPosition), end)
   }
 
@@ -163,7 +163,7 @@ export class RaftLog<D> {
       }
     }
     this.unstable.truncateAndAppend(entries)
-    this.#noteConfigEntries(entries)
+    this.#trackConfigEntries(entries)
   }
 
   commitTo(position: Position): boolean {
@@ -176,8 +176,8 @@ export class RaftLog<D> {
     return true
   }
 
-  /** End of the committed entries that `ready()` may return. */
-  appliable(beforePersisted: boolean): Position {
+  /** Returns the end of the committed entries that `ready()` may return for applying. */
+  applicableEnd(beforePersisted: boolean): Position {
     if (this.unstable.snapshot !== null || this.#loading) return this.applying
     const limit = beforePersisted ? this.committed : Math.min(this.committed, this.unstable.from)
     if (this.#applyingBytes >= this.#applyingBytesMax) return this.applying
@@ -219,6 +219,7 @@ export class RaftLog<D> {
     return false
   }
 
+  /** Records that `ready()` has returned the committed entries up to `to`. */
   acceptApplying(to: Position, entries: readonly Entry<D>[]): void {
     this.applying = to
     if (this.#applyingBytesMax === Number.POSITIVE_INFINITY) return
@@ -296,7 +297,7 @@ export class RaftLog<D> {
     this.unstable.restore(snapshot)
   }
 
-  #noteConfigEntries(entries: readonly Entry<D>[]): void {
+  #trackConfigEntries(entries: readonly Entry<D>[]): void {
     for (let i = 0; i < entries.length; i++) {
       const entry = entries[i]!
       if (entry.kind === 'config' && entry.end > this.confPosition) this.configEntries.push(entry)
@@ -313,7 +314,7 @@ export class RaftLog<D> {
         typeof page !== 'string' && page.length > 0,
         () => `storage cannot read ${at}..${end} (${String(page)}): give configEntries in its initial state`,
       )
-      this.#noteConfigEntries(page)
+      this.#trackConfigEntries(page)
       at = page[page.length - 1]!.end
     }
   }

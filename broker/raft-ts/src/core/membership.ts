@@ -29,6 +29,7 @@ export type MembershipResult =
   | { readonly kind: 'changed'; readonly confState: ConfState; readonly fresh: ReadonlySet<NodeId> }
   | { readonly kind: 'refused'; readonly reason: MembershipError }
 
+/** A mutable copy of a configuration, to which the steps of a change are applied. */
 interface Draft {
   voters: Set<NodeId>
   outgoing: Set<NodeId>
@@ -67,7 +68,7 @@ export function enterJoint(
   const draft = draftOf(confState)
   draft.outgoing = new Set(draft.voters)
   if (!applySteps(draft, steps)) return { kind: 'refused', reason: 'all-voters-removed' }
-  return changed(draft, autoLeave)
+  return changedResult(draft, autoLeave)
 }
 
 /** Removes the outgoing half; voters in `learnersNext` become learners. */
@@ -77,7 +78,7 @@ export function leaveJoint(confState: ConfState): MembershipResult {
   for (const id of draft.learnersNext) draft.learners.add(id)
   draft.learnersNext.clear()
   draft.outgoing.clear()
-  return changed(draft, false)
+  return changedResult(draft, false)
 }
 
 /** Applies steps that add or remove at most one voter in total. */
@@ -86,7 +87,7 @@ export function simpleChange(confState: ConfState, steps: readonly ConfChangeSte
   const draft = draftOf(confState)
   if (!applySteps(draft, steps)) return { kind: 'refused', reason: 'all-voters-removed' }
   if (differenceCount(confState.voters, draft.voters) > 1) return { kind: 'refused', reason: 'several-voters' }
-  return changed(draft, false)
+  return changedResult(draft, false)
 }
 
 /**
@@ -121,7 +122,7 @@ function draftOf(confState: ConfState): Draft {
   }
 }
 
-/** Returns false if no voter is left. */
+/** Applies the steps to the draft. Returns false if no voter is left. */
 function applySteps(draft: Draft, steps: readonly ConfChangeStep[]): boolean {
   for (const step of steps) {
     if (step.kind === 'add-voter') makeVoter(draft, step.id)
@@ -157,7 +158,7 @@ function removeMember(draft: Draft, id: NodeId): void {
   draft.learnersNext.delete(id)
 }
 
-function changed(draft: Draft, autoLeave: boolean): MembershipResult {
+function changedResult(draft: Draft, autoLeave: boolean): MembershipResult {
   const confState: ConfState = {
     voters: sorted(draft.voters),
     votersOutgoing: sorted(draft.outgoing),

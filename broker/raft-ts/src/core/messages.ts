@@ -69,7 +69,7 @@ export interface HeartbeatMessage extends Envelope {
   readonly type: 'heartbeat'
   /** The commit position, capped at the position up to which the follower is known to match. */
   readonly commit: Position
-  /** Read round to confirm; 0 = none. */
+  /** The read round (a batch of ReadIndex requests) that the response confirms; 0 if there is none. */
   readonly readRound: number
 }
 
@@ -78,12 +78,12 @@ export interface HeartbeatResponseMessage extends Envelope {
   readonly readRound: number
 }
 
-/** Leader to follower: the group is idle and all logs end at `end`; stop your timers until woken. */
+/** Leader to follower: the group is idle and all logs end at `end`, so the follower may stop its timers. */
 export interface QuiesceMessage extends Envelope {
   readonly type: 'quiesce'
   readonly end: Position
   readonly endTerm: Term
-  /** The leader expects an `append-accepted`, which confirms that the follower is alive. */
+  /** If set, the follower must respond with `append-accepted`, which confirms that it is alive. */
   readonly answer?: true
 }
 
@@ -100,7 +100,7 @@ export interface VoteRequestMessage extends Envelope, CommitInfo {
   readonly type: 'vote-request' | 'pre-vote-request'
   readonly lastEnd: Position
   readonly lastTerm: Term
-  /** The leader requested the election: vote even though there is a leader (dissertation 4.2.3). */
+  /** Whether the leader requested the election. If so, nodes vote despite having a leader (dissertation 4.2.3). */
   readonly transfer: boolean
 }
 
@@ -115,7 +115,7 @@ export interface VoteResponseMessage extends Envelope, CommitInfo {
   readonly provisional?: boolean
 }
 
-/** Leader to a follower whose next entries are compacted away: restart from this snapshot. */
+/** Leader to a follower whose next entries are compacted away. The follower replaces its log with this snapshot. */
 export interface SnapshotMessage extends Envelope {
   readonly type: 'snapshot'
   readonly snapshot: Snapshot

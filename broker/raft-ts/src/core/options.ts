@@ -44,13 +44,14 @@ export interface RaftOptions<D> {
    */
   priority?: number
   /**
-   * `unless-empty`: a leader elected over an empty log may serve immediately. It appends an entry of its own only if a
-   * follower to which it sends `quiesce` has a longer log. Default `always`.
+   * Whether a new leader appends an empty entry for its term. With `unless-empty`, a leader whose log is empty skips
+   * the entry and may serve immediately. It appends the entry later only if a follower responds to `quiesce` with a
+   * longer log. Default `always`.
    */
   leaderEntry?: 'always' | 'unless-empty'
   /**
-   * With `positions`, Ready.committed contains only config entries, so committed data is never read back from storage.
-   * Default `entries`.
+   * What `Ready.committed` contains. With `positions`, it has only the committed range and its config entries, so
+   * committed data is never read back from storage. Default `entries`.
    */
   committed?: 'entries' | 'positions'
   /**
@@ -102,9 +103,9 @@ export interface RaftOptions<D> {
    */
   quiesceAfterTicks?: number
   /**
-   * Called before each election that a timeout causes. Returning false delays the election by a tick or two. A host
-   * with thousands of groups can use it to limit concurrent elections, which would otherwise take longer than the
-   * election timeout and repeat forever. Default: always true.
+   * Returns whether this node may stand for election (campaign) when its election timeout expires. Returning false
+   * delays the election by a tick or two. A host with thousands of groups can use it to limit concurrent elections,
+   * which would otherwise take longer than the election timeout and repeat forever. Default: always true.
    */
   mayStand?: () => boolean
   /**
@@ -213,22 +214,27 @@ function checkNode(o: ResolvedOptions<unknown>): void {
   checkOption(isNodeId(o.id), 'id', 'an integer >= 0', o.id)
   checkOption(typeof o.group === 'string' || typeof o.group === 'number', 'group', 'a string or number', o.group)
   checkOption(typeof o.storage === 'object' && o.storage !== null, 'storage', 'a RaftStorage', o.storage)
-  checkOption(isCount(o.priority, 0, PRIORITY_MAX), 'priority', `0..${PRIORITY_MAX}`, o.priority)
+  checkOption(isIntegerInRange(o.priority, 0, PRIORITY_MAX), 'priority', `0..${PRIORITY_MAX}`, o.priority)
   checkOption(o.applied === null || isPosition(o.applied), 'applied', 'a position', o.applied)
 }
 
 function checkTimes(o: Settings): void {
   checkOption(typeof o.random === 'function', 'random', 'a function', o.random)
-  checkOption(isCount(o.electionTicks, 2, 1e6), 'electionTicks', '2..1000000', o.electionTicks)
+  checkOption(isIntegerInRange(o.electionTicks, 2, 1e6), 'electionTicks', '2..1000000', o.electionTicks)
   checkOption(
-    isCount(o.heartbeatTicks, 1, o.electionTicks - 1),
+    isIntegerInRange(o.heartbeatTicks, 1, o.electionTicks - 1),
     'heartbeatTicks',
     '1..electionTicks-1',
     o.heartbeatTicks,
   )
-  checkOption(isCount(o.contactTicks, 0, o.electionTicks - 1), 'contactTicks', '0..electionTicks-1', o.contactTicks)
-  checkOption(isCount(o.quiesceAfterTicks, 0, 1e9), 'quiesceAfterTicks', '0..1e9', o.quiesceAfterTicks)
-  checkOption(isCount(o.recoveryTicks, 1, 1e9), 'recoveryTicks', '1..1e9', o.recoveryTicks)
+  checkOption(
+    isIntegerInRange(o.contactTicks, 0, o.electionTicks - 1),
+    'contactTicks',
+    '0..electionTicks-1',
+    o.contactTicks,
+  )
+  checkOption(isIntegerInRange(o.quiesceAfterTicks, 0, 1e9), 'quiesceAfterTicks', '0..1e9', o.quiesceAfterTicks)
+  checkOption(isIntegerInRange(o.recoveryTicks, 1, 1e9), 'recoveryTicks', '1..1e9', o.recoveryTicks)
   checkOption(
     o.readOnly === 'quorum' || o.quiesceAfterTicks === 0,
     'quiesceAfterTicks',
@@ -246,7 +252,7 @@ function checkTimes(o: Settings): void {
 
 function checkLimits(o: Settings): void {
   checkOption(o.maxBytesPerMessage >= 0, 'maxBytesPerMessage', '>= 0', o.maxBytesPerMessage)
-  checkOption(isCount(o.maxInflightMessages, 1, 2 ** 31), 'maxInflightMessages', '>= 1', o.maxInflightMessages)
+  checkOption(isIntegerInRange(o.maxInflightMessages, 1, 2 ** 31), 'maxInflightMessages', '>= 1', o.maxInflightMessages)
   checkOption(
     o.maxInflightBytes >= o.maxBytesPerMessage,
     'maxInflightBytes',
@@ -256,10 +262,10 @@ function checkLimits(o: Settings): void {
   checkOption(o.maxUncommittedBytes > 0, 'maxUncommittedBytes', '> 0', o.maxUncommittedBytes)
   checkOption(o.maxProposalBytes > 0, 'maxProposalBytes', '> 0', o.maxProposalBytes)
   checkOption(o.maxApplyingBytes > 0, 'maxApplyingBytes', '> 0', o.maxApplyingBytes)
-  checkOption(isCount(o.maxPendingReads, 1, 2 ** 31), 'maxPendingReads', '>= 1', o.maxPendingReads)
+  checkOption(isIntegerInRange(o.maxPendingReads, 1, 2 ** 31), 'maxPendingReads', '>= 1', o.maxPendingReads)
 }
 
-function isCount(value: number, min: number, max: number): boolean {
+function isIntegerInRange(value: number, min: number, max: number): boolean {
   return Number.isInteger(value) && value >= min && value <= max
 }
 

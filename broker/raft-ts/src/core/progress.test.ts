@@ -12,7 +12,7 @@ function progress(match: number, next: number): Progress {
 
 test('a probe pauses replication until its response arrives', () => {
   const peer = progress(0, 5)
-  peer.sentEntries(8, 10)
+  peer.recordSent(8, 10)
   assert.ok(peer.paused())
   assert.equal(peer.next, 5)
   assert.ok(peer.maybeUpdate(8))
@@ -22,7 +22,7 @@ test('a probe pauses replication until its response arrives', () => {
 
 test('the entries of a probe are resent after one heartbeat response, then two more, then four', () => {
   const peer = progress(0, 5)
-  peer.sentEntries(8, 10)
+  peer.recordSent(8, 10)
   const repeats = Array.from({ length: 16 }, (_, i) => (peer.mayRepeatProbe() ? [i + 1] : [])).flat()
   assert.deepEqual(repeats, [1, 3, 7, 15])
   peer.maybeUpdate(8)
@@ -32,7 +32,7 @@ test('the entries of a probe are resent after one heartbeat response, then two m
 test('replication moves ahead until the window is full', () => {
   const peer = progress(3, 3)
   peer.becomeReplicate()
-  for (const end of [4, 6, 9, 10]) peer.sentEntries(end, 1)
+  for (const end of [4, 6, 9, 10]) peer.recordSent(end, 1)
   assert.equal(peer.next, 10)
   assert.ok(peer.paused())
   assert.equal(peer.maybeUpdate(3), false)
@@ -52,7 +52,7 @@ test('only the rejection of the latest probe decreases next', () => {
 test('while replicating, a rejection that is older than what matched is ignored', () => {
   const peer = progress(5, 5)
   peer.becomeReplicate()
-  peer.sentEntries(9, 1)
+  peer.recordSent(9, 1)
   assert.equal(peer.maybeDecrease(5, 3), false)
   assert.equal(peer.maybeDecrease(9, 4), false)
   assert.ok(peer.maybeDecrease(9, 5))

@@ -1,6 +1,6 @@
 /**
  * A leader's view of one replica, including itself: how far its log matches, what was sent, and whether to send more.
- * Invariant: match <= next; everything in (match, next] is in flight while replicating. Only leaders have it.
+ * Invariant: match <= next; everything in (match, next] is in flight while replicating.
  *
  *   probe ──accepted──▶ replicate ──rejected, unreachable──▶ probe
  *     └──── next is compacted away ──▶ snapshot ──accepted past the log's start, or reported──▶ probe / replicate
@@ -30,7 +30,7 @@ export class Progress {
   /** Appends are paused until the next response, because a probe is in flight or the window is full. */
   flowPaused = false
   /** The replica has no disk space for entries: it gets only empty appends and snapshots. */
-  heldOff = false
+  entriesPaused = false
   /** The replica is sent each new commit position immediately, even with `commitNews: 'carried'`. */
   wantsCommits = false
   /** End of the latest probe. */
@@ -45,7 +45,7 @@ export class Progress {
    * The leader's tick count when it sent a snapshot without data, which can time out. Infinity otherwise: the caller
    * reports the delivery of a snapshot with data.
    */
-  handOverAt: number = Number.POSITIVE_INFINITY
+  emptySnapshotSentAt: number = Number.POSITIVE_INFINITY
   /** Leader's tick count at the last append or heartbeat that was sent. */
   contactedAt: number = Number.NEGATIVE_INFINITY
   /** Highest commit position sent. */
@@ -58,6 +58,7 @@ export class Progress {
   awaitsQuiesceAck = false
   /** The recovery round for which the replica awaits a response; 0 if there is none. */
   recoveryRound = 0
+  /** The leader's tick count at the last `restart`. */
   #restartedAt = -1
   readonly inflights: Inflights
 
@@ -84,7 +85,7 @@ export class Progress {
     this.sentCommit = 0
     this.readRound = 0
     this.awaitsStorage = false
-    this.heldOff = false
+    this.entriesPaused = false
     this.wantsCommits = false
     this.awaitsQuiesceAck = false
     this.recoveryRound = 0
@@ -137,13 +138,13 @@ export class Progress {
   #enter(state: ProgressState): void {
     this.flowPaused = false
     this.pendingSnapshot = 0
-    this.handOverAt = Number.POSITIVE_INFINITY
+    this.emptySnapshotSentAt = Number.POSITIVE_INFINITY
     this.state = state
     this.inflights.reset()
   }
 
   /** Records an append that reaches `end` and carries `bytes`. For an empty append, `end` equals `next`. */
-  sentEntries(end: Position, bytes: number): void {
+  recordSent(end: Position, bytes: number): void {
     if (this.state === 'replicate') {
       if (end > this.next) {
         this.next = end
@@ -208,7 +209,7 @@ export class Progress {
    */
   maybeDecrease(rejected: Position, hint: Position): boolean {
     if (this.state === 'replicate') {
-      // The replica has matched more since this rejection: it is outdated.
+      // The rejection is outdated if the replica has since acknowledged a later position.
       if (rejected <= this.match || hint < this.match) return false
       this.next = this.match
       this.sentCommit = Math.min(this.sentCommit, this.next)

@@ -10,7 +10,7 @@ import { changeMembership, isJoint } from './membership.ts'
 import type { ForwardProposalMessage } from './messages.ts'
 import { majorityOf } from './quorum.ts'
 import type { Raft } from './raft.ts'
-import { appendOwn, broadcastAppend } from './replication.ts'
+import { appendAsLeader, broadcastAppend } from './replication.ts'
 import type { ProposeRefusal, ProposeResult } from './results.ts'
 
 /** Data to append. */
@@ -28,7 +28,7 @@ export function propose<D>(raft: Raft<D>, proposal: Proposal<D>): ProposeResult 
   if (!(Number.isSafeInteger(length) && length >= 1 && bytes >= 0)) {
     return { kind: 'malformed', detail: `a proposal of ${length} offsets and ${bytes} bytes` }
   }
-  if (raft.role !== 'leader') return notLeader(raft, length, bytes, data, null)
+  if (raft.role !== 'leader') return forwardOrRefuse(raft, length, bytes, data, null)
   const refused = leaderRefusal(raft) ?? sizeRefusal(raft, length, bytes)
   if (refused !== null) return refused
   return append(raft, length, bytes, 'data', data, null)
@@ -38,7 +38,7 @@ export function propose<D>(raft: Raft<D>, proposal: Proposal<D>): ProposeResult 
 export function proposeConfChange<D>(raft: Raft<D>, change: ConfChange): ProposeResult {
   const defect = changeDefect(change)
   if (defect !== null) return { kind: 'malformed', detail: defect }
-  if (raft.role !== 'leader') return notLeader(raft, 1, 0, null, change)
+  if (raft.role !== 'leader') return forwardOrRefuse(raft, 1, 0, null, change)
   const refused = leaderRefusal(raft) ?? changeRefusal(raft, change)
   if (refused !== null) return refused
   const result = append(raft, 1, 0, 'config', null, change)
@@ -47,7 +47,7 @@ export function proposeConfChange<D>(raft: Raft<D>, change: ConfChange): Propose
 }
 
 /** Leader: appends a forwarded proposal. A refused one is dropped silently, since forwarding is best-effort. */
-export function takeForwarded<D>(raft: Raft<D>, message: ForwardProposalMessage<D>): void {
+export function handleForwardedProposal<D>(raft: Raft<D>, message: ForwardProposalMessage<D>): void {
   if (message.change !== null) proposeConfChange(raft, message.change)
   else propose(raft, { length: message.length, bytes: message.bytes, data: message.data as D })
 }
@@ -70,7 +70,7 @@ export function changeDefect(change: ConfChange): string | null {
   return null
 }
 
-function notLeader<D>(
+function forwardOrRefuse<D>(
   raft: Raft<D>,
   length: number,
   bytes: number,
@@ -137,14 +137,14 @@ function changeConflict<D>(raft: Raft<D>, change: ConfChange): string | null {
 function losesQuorum<D>(raft: Raft<D>, next: ConfState): boolean {
   const removesVoters = raft.confState.voters.some((id) => !next.voters.includes(id))
   if (!removesVoters) return false
-  const since = raft.ticks - 2 * raft.options.electionTicks
-  let live = 0
+  const liveSinceTick = raft.ticks - 2 * raft.options.electionTicks
+  let liveCount = 0
   for (const id of next.voters) {
     const peer = raft.tracker.get(id)
     if (raft.tracker.isLost(id)) continue
-    if (id === raft.id || peer === undefined || peer.heardAt >= since) live++
+    if (id === raft.id || peer === undefined || peer.heardAt >= liveSinceTick) liveCount++
   }
-  return live < majorityOf(next.voters.length)
+  return liveCount < majorityOf(next.voters.length)
 }
 
 function append<D>(
@@ -163,7 +163,7 @@ function append<D>(
     raft.uncommittedBytes += bytes
     raft.uncommittedSpans.push({ end, bytes })
   }
-  appendOwn(raft, entry)
+  appendAsLeader(raft, entry)
   broadcastAppend(raft)
   return { kind: 'accepted', base, end, term: raft.term }
 }

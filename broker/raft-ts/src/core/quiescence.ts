@@ -30,14 +30,14 @@ export function maybeQuiesce<D>(raft: Raft<D>): boolean {
   if (quiesceAfterTicks === 0) return false
   // An empty group quiesces immediately: thousands of new groups would otherwise keep a host busy for the whole idle
   // period.
-  const after = raft.log.lastEnd() === 0 ? 0 : quiesceAfterTicks
-  if (raft.ticks - raft.activeAt < after || !isIdle(raft)) return false
+  const idleTicksMin = raft.log.lastEnd() === 0 ? 0 : quiesceAfterTicks
+  if (raft.ticks - raft.activeAt < idleTicksMin || !isIdle(raft)) return false
   quiesce(raft)
   return true
 }
 
 function quiesce<D>(raft: Raft<D>): void {
-  // A failed message to a lost member would wake the group again.
+  // Skip lost members, because a message that fails to reach one would wake the group again.
   for (const { id } of raft.tracker.members) if (id !== raft.id && !raft.tracker.isLost(id)) sendQuiesce(raft, id)
   becomeQuiescent(raft)
 }
@@ -48,8 +48,8 @@ function becomeQuiescent<D>(raft: Raft<D>): void {
 }
 
 /**
- * Sends `quiesce`. Normally a follower responds only if its log differs, which wakes the leader. With `answer`, it
- * always responds.
+ * Sends `quiesce`. Normally a follower responds only if its log differs, which wakes the leader. If `answer` is set,
+ * the follower always responds.
  */
 function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
   const { log, group, id: from, term } = raft

@@ -50,7 +50,7 @@ export function voteResult(voters: readonly NodeId[], votes: ReadonlyMap<NodeId,
   return granted + missing >= needed ? 'pending' : 'lost'
 }
 
-/** Result of a vote in which both halves must agree. */
+/** Result of a vote in a joint configuration, where the incoming and the outgoing voters must both agree. */
 export function jointVoteResult(
   incoming: readonly NodeId[],
   outgoing: readonly NodeId[],

@@ -43,7 +43,7 @@ export interface Recovery {
   /** The position up to which the log matches that of the leader of `matchedTerm`. */
   matched: Position
   matchedTerm: Term
-  /** Ticks without a target. */
+  /** Ticks that have passed without a target from the current leader. */
   ticks: number
 }
 
@@ -51,7 +51,9 @@ export class Raft<D> {
   readonly id: NodeId
   readonly group: GroupId
   readonly options: Settings
+  /** Whether this node may campaign now; see `RaftOptions.mayStand`. */
   readonly mayStand: () => boolean
+  /** Whether a power loss now would lose entries that were reported as persisted; see `RaftOptions.mayForget`. */
   readonly mayForget: () => boolean
   readonly log: RaftLog<D>
   readonly tracker: Tracker
@@ -79,7 +81,7 @@ export class Raft<D> {
 
   /** Leader: end of the log at its election. Later entries are of its own term. */
   termStart: Position = 0
-  /** Leader: elected over an empty log without an entry of its own, so it may serve immediately. */
+  /** Leader: whether it was elected with an empty log and skipped its initial entry, so it may serve immediately. */
   readyWithoutEntry = false
   /** Leader: target of a running transfer. */
   transferTarget: NodeId = NO_NODE
@@ -108,7 +110,7 @@ export class Raft<D> {
 
   /** Set while this node may lack entries that it has acknowledged; see recovery.ts. */
   recovery: Recovery | null = null
-  /** No timers run: the group is idle and every log is equal. */
+  /** Whether the timers are stopped, because the group is idle and all logs are equal. */
   quiescent = false
   /** Leader: ticks spent waiting for responses to `quiesce`; 0 if none is outstanding. */
   quiesceWaitTicks = 0
@@ -170,7 +172,7 @@ export class Raft<D> {
     this.afterPersist.push(message)
   }
 
-  /** Call only if `tracing`, so that no event is created otherwise. */
+  /** Emits a trace event. Callers check `tracing` first, to avoid allocating an event that has no listener. */
   trace(detail: TraceDetail): void {
     this.#trace?.({ ...detail, term: this.term })
   }
@@ -190,8 +192,8 @@ export class Raft<D> {
   /** Draws an election timeout in [electionTicks, 2 * electionTicks), and adds the delay for this node's priority. */
   resetElectionTimeout(): void {
     const { electionTicks, random } = this.options
-    const drawn = electionTicks + Math.min(electionTicks - 1, Math.floor(random() * electionTicks))
-    this.electionTimeout = drawn + this.priorityTicks()
+    const randomTimeout = electionTicks + Math.min(electionTicks - 1, Math.floor(random() * electionTicks))
+    this.electionTimeout = randomTimeout + this.priorityTicks()
   }
 
   /** Additional ticks for nodes with lower priority. */

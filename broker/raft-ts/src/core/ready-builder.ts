@@ -18,13 +18,14 @@ import { step } from './step.ts'
 import type { HardState } from './storage.ts'
 
 /** The shared value for every empty list in a Ready. */
-const NOTHING: readonly never[] = Object.freeze([])
+const EMPTY_LIST: readonly never[] = Object.freeze([])
 
 /** Builds Readys. It remembers the state that earlier Readys reported, so that each Ready contains only changes. */
 export class ReadyBuilder<D> {
   readonly #raft: Raft<D>
   #role: Role
   #leaderId: NodeId
+  /** The term of the last soft state in a Ready. `#term` is the term of the last hard state. */
   #softTerm: Term
   #term: Term
   #vote: NodeId
@@ -57,7 +58,7 @@ export class ReadyBuilder<D> {
       raft.term !== this.#term ||
       raft.vote !== this.#vote ||
       (raft.options.persistCommit && raft.log.committed !== this.#commit) ||
-      raft.log.appliable(raft.options.applyBeforePersisted) > raft.log.applying ||
+      raft.log.applicableEnd(raft.options.applyBeforePersisted) > raft.log.applying ||
       raft.readStates.length > 0 ||
       raft.role !== this.#role ||
       raft.leaderId !== this.#leaderId ||
@@ -71,10 +72,10 @@ export class ReadyBuilder<D> {
     if (raft.sendsPending) flushAppends(raft)
     raft.readRoundOpen = false
     const softState = this.#takeSoftState()
-    const readStates = raft.readStates.length > 0 ? raft.readStates : NOTHING
+    const readStates = raft.readStates.length > 0 ? raft.readStates : EMPTY_LIST
     if (readStates.length > 0) raft.readStates = []
     const persist = this.#takePersist()
-    const messages = raft.messages.length > 0 ? raft.messages : NOTHING
+    const messages = raft.messages.length > 0 ? raft.messages : EMPTY_LIST
     if (messages.length > 0) raft.messages = []
     const committed = this.#takeCommitted()
     let leaderReady: Position | null = null
@@ -89,13 +90,15 @@ export class ReadyBuilder<D> {
   persisted(request: PersistRequest<D>): ReportResult {
     const raft = this.#raft
     if (this.#outstanding[0] !== request) {
-      const known = this.#outstanding.includes(request)
-      const detail = known ? 'persist requests finish in the order of their Readys' : 'no such request is outstanding'
+      const isOutstanding = this.#outstanding.includes(request)
+      const detail = isOutstanding
+        ? 'persist requests finish in the order of their Readys'
+        : 'no such request is outstanding'
       return { kind: 'refused', detail }
     }
     this.#outstanding.shift()
     this.#deliver(request.responses)
-    stored(raft, request)
+    markStored(raft, request)
     return ACCEPTED
   }
 
@@ -133,7 +136,7 @@ export class ReadyBuilder<D> {
     const commitMoved = log.committed !== this.#commit
     const snapshot = log.takeSnapshot()
     const { entries, truncateTo } = log.takeEntries()
-    const responses = raft.afterPersist.length > 0 ? raft.afterPersist : NOTHING
+    const responses = raft.afterPersist.length > 0 ? raft.afterPersist : EMPTY_LIST
     const mustSync = voted || entries.length > 0 || snapshot !== null
     const mustWrite = mustSync || (commitMoved && raft.options.persistCommit)
     if (!mustWrite && responses.length === 0) return null
@@ -185,11 +188,11 @@ export class ReadyBuilder<D> {
   #takeCommitted(): Committed<D> | null {
     const { log, options } = this.#raft
     const from = log.applying
-    const limit = log.appliable(options.applyBeforePersisted)
+    const limit = log.applicableEnd(options.applyBeforePersisted)
     if (limit <= from) return null
     if (options.committed === 'positions') {
-      const entries = log.configEntries.length === 0 ? NOTHING : log.committedConfigEntries(limit)
-      log.acceptApplying(limit, NOTHING)
+      const entries = log.configEntries.length === 0 ? EMPTY_LIST : log.committedConfigEntries(limit)
+      log.acceptApplying(limit, EMPTY_LIST)
       return { from, to: limit, entries }
     }
     const entries = log.nextCommitted(limit)
@@ -200,15 +203,16 @@ export class ReadyBuilder<D> {
   }
 }
 
+/** Returns the end of the log that the next persist request makes durable. */
 function attestationOf<D>(raft: Raft<D>): Attestation {
   const { log } = raft
-  // Confirms all unstable entries: an earlier confirmation may have been invalidated by a change of term.
+  // Cover all unstable entries, because a change of term may have invalidated an earlier confirmation.
   if (log.unstable.empty) return { nodeTerm: raft.term, end: 0, term: 0 }
   return { nodeTerm: raft.term, end: log.lastEnd(), term: log.lastTerm() }
 }
 
 /** Marks the entries and the snapshot of a finished write as durable. */
-export function stored<D>(raft: Raft<D>, request: PersistRequest<D>): void {
+export function markStored<D>(raft: Raft<D>, request: PersistRequest<D>): void {
   const { nodeTerm, end, term } = request.attestation
   if (term > 0) {
     if (nodeTerm < raft.term) {
@@ -226,7 +230,7 @@ export function stored<D>(raft: Raft<D>, request: PersistRequest<D>): void {
   }
 }
 
-/** The application has applied up to `position`. */
+/** Records that the application has applied the log up to `position`. */
 export function applied<D>(raft: Raft<D>, position: Position): ReportResult {
   if (position > raft.log.committed) {
     return { kind: 'refused', detail: `applied ${position}, but only ${raft.log.committed} is committed` }

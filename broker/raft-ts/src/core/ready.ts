@@ -72,13 +72,13 @@ export interface ReadState {
 export interface Ready<D> {
   readonly softState: SoftState | null
   readonly persist: PersistRequest<D> | null
-  /** May be sent immediately, also during persist requests. */
+  /** Messages that may be sent immediately, even while persist requests are in progress. */
   readonly messages: readonly Message<D>[]
   readonly committed: Committed<D> | null
   readonly readStates: readonly ReadState[]
   /**
-   * The commit position, set once per term as leader when the leader may start serving clients. That is when the first
-   * entry of its own term is committed.
+   * The commit position at which this leader may start serving clients. It is set once per term, when the first entry
+   * of that term is committed.
    */
   readonly leaderReady: Position | null
 }

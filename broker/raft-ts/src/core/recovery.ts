@@ -34,12 +34,12 @@ export function newRecovery(random: () => number): Recovery {
 }
 
 /** Whether the current leader has sent the log end that this node must reach. */
-export function hasTarget<D>({ recovery, term }: Raft<D>): boolean {
+export function hasRecoveryTarget<D>({ recovery, term }: Raft<D>): boolean {
   return recovery !== null && recovery.target?.term === term
 }
 
 /** Records the recovery target if a leader's append carries one. */
-export function noteTarget<D>(raft: Raft<D>, { recovery: response, term }: AppendMessage<D>): void {
+export function recordRecoveryTarget<D>(raft: Raft<D>, { recovery: response, term }: AppendMessage<D>): void {
   const { recovery } = raft
   if (recovery === null || response === undefined || response.round !== recovery.round) return
   recovery.target = { term, end: response.end }
@@ -47,7 +47,7 @@ export function noteTarget<D>(raft: Raft<D>, { recovery: response, term }: Appen
 }
 
 /** Records that the log matches the current leader's log up to `end`. */
-export function noteMatch<D>(raft: Raft<D>, end: Position): void {
+export function recordRecoveryMatch<D>(raft: Raft<D>, end: Position): void {
   const { recovery, term } = raft
   if (recovery === null) return
   recovery.matched = recovery.matchedTerm === term ? Math.max(recovery.matched, end) : end
@@ -55,7 +55,7 @@ export function noteMatch<D>(raft: Raft<D>, end: Position): void {
   maybeRecover(raft)
 }
 
-/** Ends the recovery once the node has again written everything that it may have acknowledged. */
+/** Ends the recovery once the node has rewritten every entry that it may have acknowledged. */
 export function maybeRecover<D>(raft: Raft<D>): void {
   const { recovery, term, log } = raft
   const target = recovery?.target
@@ -71,12 +71,12 @@ export function endRecovery<D>(raft: Raft<D>, why: 'caught-up' | 'elected' | 'no
 
 export function tickRecovery<D>(raft: Raft<D>): void {
   const { recovery, options } = raft
-  if (recovery === null || hasTarget(raft)) return
+  if (recovery === null || hasRecoveryTarget(raft)) return
   if (++recovery.ticks >= options.recoveryTicks) endRecovery(raft, 'no-leader')
 }
 
 /** Follower, on a heartbeat: requests the recovery target from the leader. */
-export function requestTarget<D>(raft: Raft<D>, to: NodeId): void {
+export function requestRecoveryTarget<D>(raft: Raft<D>, to: NodeId): void {
   const { recovery, log } = raft
   if (recovery === null) return
   const hint = log.lastEnd()

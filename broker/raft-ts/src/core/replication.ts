@@ -8,11 +8,11 @@ import type { NodeId, Position } from './ids.ts'
 import { invariant } from './invariant.ts'
 import type { Progress } from './progress.ts'
 import type { Raft } from './raft.ts'
-import { noteMatch } from './recovery.ts'
+import { recordRecoveryMatch } from './recovery.ts'
 import type { Snapshot } from './storage.ts'
 
 /** Appends an entry that this leader created. The leader acknowledges the entry to itself once it is durable. */
-export function appendOwn<D>(raft: Raft<D>, entry: Entry<D>): void {
+export function appendAsLeader<D>(raft: Raft<D>, entry: Entry<D>): void {
   raft.log.append([entry])
   raft.activeAt = raft.ticks
   const held = raft.afterPersist
@@ -24,7 +24,7 @@ export function appendOwn<D>(raft: Raft<D>, entry: Entry<D>): void {
 /** Confirms to the leader, once durable, that the logs match up to `end`. */
 export function acceptAppend<D>(raft: Raft<D>, to: NodeId, end: Position): void {
   const { group } = raft
-  if (raft.recovery !== null) noteMatch(raft, end)
+  if (raft.recovery !== null) recordRecoveryMatch(raft, end)
   raft.sendAfterPersist({ type: 'append-accepted', group, from: raft.id, to, term: raft.term, end })
 }
 
@@ -41,7 +41,7 @@ export function broadcastAppend<D>(raft: Raft<D>): void {
   }
 }
 
-/** Sends to each peer what fits its window, or only the commit position if that is new. */
+/** Sends each peer as many entries as fit its window. If there are none, sends the commit position if it is new. */
 export function flushAppends<D>(raft: Raft<D>): void {
   raft.sendsPending = false
   if (raft.role !== 'leader') return
@@ -68,16 +68,16 @@ function needsCommitUpdate<D>(raft: Raft<D>, peer: Progress): boolean {
  * @returns whether a message was queued.
  */
 export function sendAppend<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean): boolean {
-  return sendAppendOf(raft, peer, evenIfEmpty, true)
+  return buildAndSendAppend(raft, peer, evenIfEmpty, true)
 }
 
 /** Repeats a probe without its entries, which may still be in transit. */
 export function repeatProbe<D>(raft: Raft<D>, peer: Progress): void {
-  sendAppendOf(raft, peer, true, false)
+  buildAndSendAppend(raft, peer, true, false)
   peer.flowPaused = true
 }
 
-function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, withEntries: boolean): boolean {
+function buildAndSendAppend<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, withEntries: boolean): boolean {
   if (peer.paused()) return false
   const log = raft.log
   const prev = peer.next
@@ -87,7 +87,7 @@ function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, wi
   // A peer with a full window gets only empty appends. If all messages in flight were lost, the peer rejects the empty
   // append, which frees the window. A peer without disk space also gets only empty appends, so that it still reports
   // its log end and learns the commit position.
-  if (withEntries && !peer.heldOff && (peer.state !== 'replicate' || !peer.inflights.full())) {
+  if (withEntries && !peer.entriesPaused && (peer.state !== 'replicate' || !peer.inflights.full())) {
     const found = log.slice(prev, log.lastEnd(), raft.options.maxBytesPerMessage)
     if (found === 'compacted') return sendSnapshot(raft, peer)
     if (found === 'pending') peer.awaitsStorage = true
@@ -110,7 +110,7 @@ function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, wi
   peer.contactedAt = raft.ticks
   let bytes = 0
   for (let i = 0; i < entries.length; i++) bytes += entrySizeBytes(entries[i]!)
-  peer.sentEntries(entries.length === 0 ? prev : entries[entries.length - 1]!.end, bytes)
+  peer.recordSent(entries.length === 0 ? prev : entries[entries.length - 1]!.end, bytes)
   peer.sentCommit = log.committed
   return true
 }
@@ -120,19 +120,23 @@ function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, wi
  * without data is enough. Otherwise the node gets the usual catch-up snapshot.
  */
 export function sendInitialSnapshot<D>(raft: Raft<D>, peer: Progress): boolean {
-  return raft.log.start() === 0 ? sendSnapshotOf(raft, peer, startOfLog(raft)) : sendSnapshot(raft, peer)
+  return raft.log.start() === 0 ? sendGivenSnapshot(raft, peer, logStartSnapshot(raft)) : sendSnapshot(raft, peer)
 }
 
 /** Sends a recently active peer the newest snapshot, or only the log start if `catchUp` is `start-position`. */
 function sendSnapshot<D>(raft: Raft<D>, peer: Progress): boolean {
   if (!peer.recentActive) return false
-  return sendSnapshotOf(raft, peer, raft.options.catchUp === 'snapshot' ? currentSnapshot(raft) : startOfLog(raft))
+  return sendGivenSnapshot(
+    raft,
+    peer,
+    raft.options.catchUp === 'snapshot' ? currentSnapshot(raft) : logStartSnapshot(raft),
+  )
 }
 
-function sendSnapshotOf<D>(raft: Raft<D>, peer: Progress, snapshot: Snapshot | 'unavailable'): boolean {
+function sendGivenSnapshot<D>(raft: Raft<D>, peer: Progress, snapshot: Snapshot | 'unavailable'): boolean {
   if (snapshot === 'unavailable') return false
   peer.becomeSnapshot(snapshot.position)
-  if (snapshot.data === null) peer.handOverAt = raft.ticks
+  if (snapshot.data === null) peer.emptySnapshotSentAt = raft.ticks
   if (raft.tracing) raft.trace({ kind: 'snapshot-sent', peer: peer.id, position: snapshot.position })
   raft.send({ type: 'snapshot', group: raft.group, from: raft.id, to: peer.id, term: raft.term, snapshot })
   return true
@@ -156,7 +160,7 @@ function currentSnapshot<D>(raft: Raft<D>): Snapshot | 'unavailable' {
   return snapshot
 }
 
-function startOfLog<D>(raft: Raft<D>): Snapshot | 'unavailable' {
+function logStartSnapshot<D>(raft: Raft<D>): Snapshot | 'unavailable' {
   const position = raft.log.start()
   const term = raft.log.termAt(position)
   if (term < 0) return 'unavailable'
@@ -167,12 +171,12 @@ function startOfLog<D>(raft: Raft<D>): Snapshot | 'unavailable' {
 export function broadcastHeartbeat<D>(raft: Raft<D>): void {
   const round = raft.pendingReads.length > 0 ? raft.readRound : 0
   for (const peer of raft.tracker.members) {
-    if (peer.id !== raft.id && (round > 0 || !isInContact(raft, peer))) sendHeartbeat(raft, peer, round)
+    if (peer.id !== raft.id && (round > 0 || !wasRecentlyContacted(raft, peer))) sendHeartbeat(raft, peer, round)
   }
 }
 
 /** Whether a peer was contacted recently and already has the commit position, so that it needs no heartbeat. */
-function isInContact<D>(raft: Raft<D>, peer: Progress): boolean {
+function wasRecentlyContacted<D>(raft: Raft<D>, peer: Progress): boolean {
   if (raft.ticks - peer.contactedAt >= raft.options.contactTicks || peer.state !== 'replicate') return false
   return peer.sentCommit >= Math.min(peer.match, raft.log.committed)
 }
@@ -218,7 +222,7 @@ export function storageReady<D>(raft: Raft<D>): void {
   }
 }
 
-/** Fills a peer's window. */
+/** Sends appends to a peer until its window of in-flight messages is full or no entries are left. */
 export function fillWindow<D>(raft: Raft<D>, peer: Progress): void {
   if (peer.id === raft.id) return
   while (sendAppend(raft, peer, false)) {

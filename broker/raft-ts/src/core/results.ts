@@ -54,5 +54,5 @@ export type TransferResult =
   | { readonly kind: 'forwarded'; readonly to: NodeId }
   | { readonly kind: 'refused'; readonly reason: 'not-leader' | 'unknown-peer' | 'learner' | 'already-leader' }
 
-/** Shared, so that handling a message allocates nothing. */
+/** A shared result object, so that handling a message allocates nothing. */
 export const ACCEPTED: { readonly kind: 'accepted' } = Object.freeze({ kind: 'accepted' })

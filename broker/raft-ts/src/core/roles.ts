@@ -10,7 +10,7 @@ import { NO_NODE, type NodeId, type Term } from './ids.ts'
 import { invariant } from './invariant.ts'
 import type { Raft } from './raft.ts'
 import { endRecovery } from './recovery.ts'
-import { appendOwn } from './replication.ts'
+import { appendAsLeader } from './replication.ts'
 
 function reset<D>(raft: Raft<D>, term: Term): void {
   invariant(term >= raft.term, () => `term would fall from ${raft.term} to ${term}`)
@@ -75,16 +75,16 @@ export function becomeLeader<D>(raft: Raft<D>): void {
   raft.role = 'leader'
   raft.leaderId = raft.id
   endRecovery(raft, 'elected')
-  const own = raft.tracker.get(raft.id)
-  invariant(own !== undefined, 'elected without being a member')
+  const selfProgress = raft.tracker.get(raft.id)
+  invariant(selfProgress !== undefined, 'elected without being a member')
   // The leader's own match covers only durable entries. It acknowledges the rest to itself once they are written.
-  own.match = raft.log.unstable.from
-  own.becomeReplicate()
-  own.next = raft.log.lastEnd()
-  own.recentActive = true
+  selfProgress.match = raft.log.unstable.from
+  selfProgress.becomeReplicate()
+  selfProgress.next = raft.log.lastEnd()
+  selfProgress.recentActive = true
   const end = raft.log.lastEnd()
   raft.termStart = end
-  // The uncommitted part may contain a membership change: the next one has to wait for it.
+  // The uncommitted entries may include a membership change, so a new change must wait until they are applied.
   raft.pendingConfEnd = end
   if (raft.options.leaderEntry === 'unless-empty' && end === 0) raft.readyWithoutEntry = true
   else appendLeaderEntry(raft)
@@ -94,5 +94,5 @@ export function becomeLeader<D>(raft: Raft<D>): void {
 /** Appends an entry without data, which every leader's term begins with. */
 export function appendLeaderEntry<D>(raft: Raft<D>): void {
   const base = raft.log.lastEnd()
-  appendOwn(raft, { base, end: base + 1, term: raft.term, kind: 'leader', bytes: 0, data: null, change: null })
+  appendAsLeader(raft, { base, end: base + 1, term: raft.term, kind: 'leader', bytes: 0, data: null, change: null })
 }

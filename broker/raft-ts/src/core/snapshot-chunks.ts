@@ -37,8 +37,8 @@ export class SnapshotSender {
   readonly #data: Uint8Array
   readonly #chunkBytes: number
   readonly #windowBytes: number
-  #sent = 0
-  #acknowledged = 0
+  #sentBytes = 0
+  #acknowledgedBytes = 0
   #started = false
 
   /**
@@ -59,21 +59,21 @@ export class SnapshotSender {
    * empty chunk.
    */
   next(): SnapshotChunk | null {
-    const offset = this.#sent
-    const end = Math.min(offset + this.#chunkBytes, this.#data.length, this.#acknowledged + this.#windowBytes)
+    const offset = this.#sentBytes
+    const end = Math.min(offset + this.#chunkBytes, this.#data.length, this.#acknowledgedBytes + this.#windowBytes)
     const empty = this.#data.length === 0 && !this.#started
     if (end <= offset && !empty) return null
     this.#started = true
-    this.#sent = end
+    this.#sentBytes = end
     const bytes = this.#data.subarray(offset, end)
     return { position: this.#position, term: this.#term, offset, totalBytes: this.#data.length, bytes }
   }
 
-  /** The receiver has everything below `nextOffset`, possibly from an earlier attempt. */
+  /** Records that the receiver has all bytes below `nextOffset`, possibly from an earlier attempt. */
   acknowledge(nextOffset: number): void {
-    if (!isPosition(nextOffset) || nextOffset <= this.#acknowledged || nextOffset > this.#data.length) return
-    this.#acknowledged = nextOffset
-    this.#sent = Math.max(this.#sent, nextOffset)
+    if (!isPosition(nextOffset) || nextOffset <= this.#acknowledgedBytes || nextOffset > this.#data.length) return
+    this.#acknowledgedBytes = nextOffset
+    this.#sentBytes = Math.max(this.#sentBytes, nextOffset)
   }
 
   /**
@@ -82,8 +82,8 @@ export class SnapshotSender {
    */
   resumeAt(nextOffset: number): void {
     if (!isPosition(nextOffset) || nextOffset > this.#data.length) return
-    this.#acknowledged = nextOffset
-    this.#sent = nextOffset
+    this.#acknowledgedBytes = nextOffset
+    this.#sentBytes = nextOffset
     this.#started = false
   }
 }
@@ -101,7 +101,7 @@ export class SnapshotReceiver {
     this.#bytesMax = bytesMax
   }
 
-  /** The first chunk of a newer snapshot replaces an unfinished older one. */
+  /** Adds a chunk. The first chunk of a newer snapshot replaces an unfinished older one. */
   accept(chunk: SnapshotChunk): ChunkResult {
     if (!wellFormed(chunk)) return this.#refuse('malformed')
     if (chunk.totalBytes > this.#bytesMax) return this.#refuse('too-large')

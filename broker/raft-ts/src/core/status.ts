@@ -48,7 +48,7 @@ export interface Status {
   readonly quiescent: boolean
   /** The node may have lost acknowledged entries, and its vote does not count towards a majority; see recovery.ts. */
   readonly recovering: boolean
-  /** Empty except on leaders; ordered by id. */
+  /** The progress of each member, ordered by id. Empty unless this node is the leader. */
   readonly progress: readonly ProgressStatus[]
 }
 
@@ -82,7 +82,7 @@ export function persistedPosition<D>({ log }: Raft<D>): Position {
   return log.unstable.snapshot === null ? Math.min(log.unstable.from, log.lastEnd()) : 0
 }
 
-/** Empty except on leaders; ordered by id. */
+/** Returns the progress of each member, ordered by id. Empty unless this node is the leader. */
 export function progressOfMembers<D>({ role, tracker }: Raft<D>): readonly ProgressStatus[] {
   return role === 'leader' ? tracker.members.map(progressOf) : []
 }

@@ -2,7 +2,7 @@
 import {
   handleVoteRequest,
   handleVoteResponse,
-  leaderIsProtected,
+  isInLeaderLease,
   learnCommit,
   rejectOldPreVote,
   traceVote,
@@ -55,7 +55,7 @@ function stepCandidate<D>(raft: Raft<D>, message: Message<D>): StepResult {
   return ACCEPTED
 }
 
-/** Forwarded application requests are valid in any term. */
+/** Whether the message is an application request that a follower forwarded. Such requests are valid in any term. */
 function isForwardedRequest<D>(message: Message<D>): boolean {
   return message.type === 'forward-proposal' || message.type === 'read-request' || message.type === 'transfer-request'
 }
@@ -72,7 +72,7 @@ function isVote<D>(message: Message<D>): message is VoteRequestMessage | VoteRes
   }
 }
 
-/** Votes that arrive after the election are no reason to wake the group. */
+/** Whether the message is a vote that arrived after this node won the election. It must not wake the group. */
 function isLateVote<D>({ role, term }: Raft<D>, message: Message<D>): boolean {
   const isResponse = message.type === 'vote-response' || message.type === 'pre-vote-response'
   return isResponse && role === 'leader' && message.term <= term
@@ -83,7 +83,7 @@ function isLateVote<D>({ role, term }: Raft<D>, message: Message<D>): boolean {
  */
 function handleHigherTerm<D>(raft: Raft<D>, message: Message<D>): boolean {
   if (message.type === 'vote-request' || message.type === 'pre-vote-request') {
-    if (!message.transfer && leaderIsProtected(raft)) {
+    if (!message.transfer && isInLeaderLease(raft)) {
       // This node has a live leader, so it neither votes for the candidate nor adopts the candidate's term.
       if (raft.tracing) traceVote(raft, message, 'vote-ignored')
       return false

@@ -26,7 +26,7 @@ export interface Snapshot<D = unknown> {
   readonly confState: ConfState
   /** End of the last config entry contained in `confState`; may be past `position` if `data` is null. */
   readonly confPosition: Position
-  /** The application's state, or a handle to it; null for a start position. */
+  /** The application's state, or a handle to it; null if the snapshot only marks the start of the log. */
   readonly data: D | null
 }
 
@@ -80,7 +80,7 @@ export interface RaftStorage<D> {
   boundaryAtOrBelow(position: Position): Position
   /**
    * Whether `boundaryAtOrBelow` knows all boundaries (the default) or only `some`. With `some`, a node trusts its peers
-   * on where entries end, instead of refusing positions inside of one.
+   * on where entries end, instead of refusing positions inside an entry.
    */
   readonly boundaries?: 'all' | 'some'
   /**

@@ -19,7 +19,7 @@ import { invariant } from './invariant.ts'
  */
 const STEP_TICKS = 3
 
-/** Ticks until voter `id` campaigns in place of `lost`: 1 for the first. */
+/** Returns the ticks until voter `id` campaigns to replace the leader `lost`. The first in the order waits 1 tick. */
 export function successionTicks(
   group: GroupId,
   { voters, votersOutgoing }: ConfState,

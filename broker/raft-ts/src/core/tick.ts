@@ -13,7 +13,7 @@ import { broadcastHeartbeat } from './replication.ts'
  */
 const PRE_VOTE_REPEATS = 5
 
-/** Does no work and no allocation in a quiescent group. */
+/** Advances the node's time by one tick. In a quiescent group it does no work and allocates nothing. */
 export function tick<D>(raft: Raft<D>): void {
   if (raft.quiescent) return
   raft.ticks++
@@ -27,8 +27,8 @@ function tickElection<D>(raft: Raft<D>): void {
   if (raft.electionElapsed < raft.electionTimeout || raft.priority === 0 || !raft.promotable()) return
   if (!raft.mayStand()) {
     // Tries again after a tick or two, with the same timeout.
-    const againAt = raft.electionTimeout - 1 - Math.floor(raft.options.random() * 2)
-    raft.electionElapsed = Math.max(againAt, raft.options.electionTicks)
+    const elapsedBeforeRetry = raft.electionTimeout - 1 - Math.floor(raft.options.random() * 2)
+    raft.electionElapsed = Math.max(elapsedBeforeRetry, raft.options.electionTicks)
     return
   }
   campaignOnTimeout(raft)

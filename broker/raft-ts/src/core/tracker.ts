@@ -11,7 +11,7 @@ import { isVoter } from './membership.ts'
 import { Progress } from './progress.ts'
 import { jointVoteResult, reachedByMajority, type VoteResult } from './quorum.ts'
 
-const NONE: readonly Progress[] = []
+const NO_PROGRESS: readonly Progress[] = []
 const NO_NODES: readonly NodeId[] = []
 const NO_RESET_IDS: ReadonlySet<NodeId> = new Set()
 /** Reusable buffer; its contents are valid only within one call. */
@@ -20,15 +20,15 @@ const SCRATCH: number[] = []
 export class Tracker {
   confState: ConfState
   /** The progress of each member, ordered by id; empty unless this node leads. */
-  members: readonly Progress[] = NONE
+  members: readonly Progress[] = NO_PROGRESS
   #votes: Map<NodeId, boolean> | null = null
   /** Voters that have granted provisionally; see recovery.ts. */
   #provisional: Set<NodeId> | null = null
   readonly #inflightCountMax: number
   readonly #inflightBytesMax: number
   #leading = false
-  #incoming: readonly Progress[] = NONE
-  #outgoing: readonly Progress[] = NONE
+  #incoming: readonly Progress[] = NO_PROGRESS
+  #outgoing: readonly Progress[] = NO_PROGRESS
   /** Members that the application has reported as unreachable, with `peerLost`. */
   #lost: readonly NodeId[] = NO_NODES
 
@@ -62,7 +62,7 @@ export class Tracker {
     return this.#lost.includes(id)
   }
 
-  /** Ignores nodes that are not members. */
+  /** Marks a member as unreachable or reachable. Ignores nodes that are not members. */
   setLost(id: NodeId, isLost: boolean): void {
     if (this.isLost(id) === isLost || !this.has(id)) return
     this.#lost = isLost ? this.#lost.concat(id) : this.#lost.filter((other) => other !== id)
@@ -78,9 +78,9 @@ export class Tracker {
   /** Drops the members' progress when this node stops leading. */
   stopLeading(): void {
     this.#leading = false
-    this.members = NONE
-    this.#incoming = NONE
-    this.#outgoing = NONE
+    this.members = NO_PROGRESS
+    this.#incoming = NO_PROGRESS
+    this.#outgoing = NO_PROGRESS
   }
 
   /**
@@ -177,7 +177,7 @@ export class Tracker {
     return isMissing ? 'pending' : 'won'
   }
 
-  /** Votes of voters so far, for or against. */
+  /** Returns the number of voters that have granted their vote or, if `granted` is false, rejected the request. */
   voteCount(granted: boolean): number {
     let count = 0
     for (const [id, vote] of this.votes) if (vote === granted && isVoter(this.confState, id)) count++
@@ -203,8 +203,8 @@ export class Tracker {
 const NO_VOTES: ReadonlyMap<NodeId, boolean> = new Map()
 const isActive = (voter: Progress): boolean => voter.recentActive
 
-function isMajority<Voter>(voters: readonly Voter[], counts: (voter: Voter) => boolean): boolean {
+function isMajority<Voter>(voters: readonly Voter[], predicate: (voter: Voter) => boolean): boolean {
   let count = 0
-  for (const voter of voters) if (counts(voter)) count++
+  for (const voter of voters) if (predicate(voter)) count++
   return voters.length === 0 || 2 * count > voters.length
 }

@@ -6,7 +6,7 @@
  *                                             inProgressEnd
  *
  * Invariant: entries are contiguous from `from`; from <= inProgressEnd <= lastEnd.
- * Invariant: from `from` on, these entries take precedence over those in storage, which a pending write will replace.
+ * Invariant: these entries take precedence over stored entries at or after `from`, which a pending write will replace.
  */
 import type { Entry } from './entry.ts'
 import type { Position, Term } from './ids.ts'
@@ -80,7 +80,7 @@ export class UnstableLog<D> {
     if (base === end) {
       for (let i = 0; i < entries.length; i++) this.#entries.push(entries[i]!)
     } else if (base <= this.from) {
-      // Everything here is replaced, and a part of storage too.
+      // All unstable entries are replaced. If `base` is below `from`, so are some stored entries.
       if (base < this.from) this.#fromTerm = TERM_UNKNOWN
       this.#entries = entries.slice()
       this.#head = 0
@@ -113,7 +113,7 @@ export class UnstableLog<D> {
     return this.snapshot !== null && !this.#snapshotInProgress
   }
 
-  /** The snapshot if it is new; it counts as being written from now on. */
+  /** Returns the snapshot if it is not being written yet, and marks it as being written. */
   takeSnapshot(): Snapshot | null {
     if (!this.hasNewSnapshot()) return null
     this.#snapshotInProgress = true
@@ -136,7 +136,7 @@ export class UnstableLog<D> {
     return 'stable'
   }
 
-  /** Storage has the snapshot at `position`. */
+  /** Records that storage has the snapshot at `position`. */
   stableSnapshotTo(position: Position): void {
     if (this.snapshot === null || this.snapshot.position !== position) return
     this.snapshot = null

@@ -55,7 +55,7 @@ function defectOf<D>(message: Message<D>): string | null {
     case 'append':
       return (
         positionDefect(message.prev, message.commit) ??
-        term(message.prevTerm) ??
+        termDefect(message.prevTerm) ??
         positionDefect(message.recovery?.round ?? 0, message.recovery?.end) ??
         entriesDefect(message)
       )
@@ -65,7 +65,7 @@ function defectOf<D>(message: Message<D>): string | null {
       return (
         positionDefect(message.prev, message.hint) ??
         positionDefect(message.recovery ?? 0) ??
-        term(message.hintTerm) ??
+        termDefect(message.hintTerm) ??
         flagDefect(message.unconfigured)
       )
     case 'heartbeat':
@@ -73,20 +73,20 @@ function defectOf<D>(message: Message<D>): string | null {
     case 'heartbeat-response':
       return positionDefect(message.readRound)
     case 'quiesce':
-      return positionDefect(message.end) ?? term(message.endTerm)
+      return positionDefect(message.end) ?? termDefect(message.endTerm)
     case 'vote-request':
     case 'pre-vote-request':
       return (
         positionDefect(message.lastEnd, message.commit) ??
-        term(message.lastTerm) ??
-        term(message.commitTerm) ??
+        termDefect(message.lastTerm) ??
+        termDefect(message.commitTerm) ??
         flagDefect(message.transfer)
       )
     case 'vote-response':
     case 'pre-vote-response':
       return (
         positionDefect(message.commit) ??
-        term(message.commitTerm) ??
+        termDefect(message.commitTerm) ??
         flagDefect(message.granted) ??
         flagDefect(message.provisional ?? false)
       )
@@ -97,9 +97,9 @@ function defectOf<D>(message: Message<D>): string | null {
     case 'forward-proposal':
       return message.change === null ? null : changeDefect(message.change)
     case 'read-request':
-      return context(message.context)
+      return contextDefect(message.context)
     case 'read-response':
-      return context(message.context) ?? positionDefect(message.position)
+      return contextDefect(message.context) ?? positionDefect(message.position)
     case 'stale-term':
     case 'timeout-now':
       return null
@@ -113,7 +113,7 @@ function positionDefect(first: unknown, second: unknown = 0): string | null {
   return isPosition(second) ? null : `position ${String(second)}`
 }
 
-function term(value: unknown): string | null {
+function termDefect(value: unknown): string | null {
   return isTerm(value) ? null : `term ${String(value)}`
 }
 
@@ -121,7 +121,7 @@ function flagDefect(value: unknown): string | null {
   return typeof value === 'boolean' ? null : `flag ${String(value)}`
 }
 
-function context(value: unknown): string | null {
+function contextDefect(value: unknown): string | null {
   return typeof value === 'string' || typeof value === 'number' ? null : 'read context'
 }
 
@@ -130,13 +130,13 @@ function entriesDefect<D>(message: Extract<Message<D>, { type: 'append' }>): str
   const { entries } = message
   if (!Array.isArray(entries)) return 'entries are not a list'
   let end = message.prev
-  let last = message.prevTerm
-  if (last > message.term) return `term ${last} before the entries is later than the sender's`
+  let previousTerm = message.prevTerm
+  if (previousTerm > message.term) return `term ${previousTerm} before the entries is later than the sender's`
   for (let i = 0; i < entries.length; i++) {
     const entry: Entry<D> = entries[i]
     if (typeof entry !== 'object' || entry === null) return 'not an entry'
     if (entry.base !== end || !isPosition(entry.end) || entry.end <= end) return `entry ${i} does not begin at ${end}`
-    if (!isTerm(entry.term) || entry.term < last || entry.term > message.term) return `term of entry ${i}`
+    if (!isTerm(entry.term) || entry.term < previousTerm || entry.term > message.term) return `term of entry ${i}`
     if (entry.kind === 'config') {
       if (entry.change === null || entry.change === undefined) return `entry ${i} has no change`
       const defect = changeDefect(entry.change)
@@ -146,7 +146,7 @@ function entriesDefect<D>(message: Extract<Message<D>, { type: 'append' }>): str
     }
     if (!(entry.bytes >= 0)) return `size of entry ${i}`
     end = entry.end
-    last = entry.term
+    previousTerm = entry.term
   }
   return null
 }
@@ -154,7 +154,7 @@ function entriesDefect<D>(message: Extract<Message<D>, { type: 'append' }>): str
 function snapshotDefect<D>(message: Extract<Message<D>, { type: 'snapshot' }>): string | null {
   const { snapshot } = message
   if (typeof snapshot !== 'object' || snapshot === null) return 'no snapshot'
-  const defect = positionDefect(snapshot.position, snapshot.confPosition) ?? term(snapshot.term)
+  const defect = positionDefect(snapshot.position, snapshot.confPosition) ?? termDefect(snapshot.term)
   if (defect !== null) return defect
   if (snapshot.term > message.term) return 'snapshot has a later term than its sender'
   if (typeof snapshot.confState !== 'object' || snapshot.confState === null) return 'snapshot without configuration'

@@ -22,6 +22,7 @@ export interface MemoryMember {
   applied: Entry<string>[]
   readStates: ReadState[]
   softStates: SoftState[]
+  /** Every non-null `Ready.leaderReady`: the positions at which this node became ready to serve as leader. */
   leaderReady: Position[]
   readonly trace: TraceEvent[]
 }
@@ -34,13 +35,13 @@ export interface MemoryGroupOptions {
   readonly spares?: readonly NodeId[]
   /** Raft options for every node. `electionTicks` defaults to 10 and `heartbeatTicks` to 1. */
   readonly raft?: Partial<RaftOptions<string>>
-  /** Terms of the one-offset entries that a node's log begins with. */
+  /** The initial log of each node, given as the term of each entry. Every entry covers one offset. */
   readonly logs?: Readonly<Record<NodeId, readonly Term[]>>
   /** Hard states to begin with. */
   readonly hardStates?: Readonly<Record<NodeId, HardState>>
 }
 
-/** Entries of one offset each, with these terms, as in the figures of the Raft paper. */
+/** Builds a log with one entry per element of `terms`, as in the Raft paper's figures. Each entry covers one offset. */
 export function logOf(terms: readonly Term[]): Entry<string>[] {
   return terms.map((term, i) => ({
     base: i,
@@ -135,7 +136,7 @@ export class MemoryGroup {
     node.applied(ready.committed.to)
   }
 
-  /** Delivers queued messages and pumps until no work is left. */
+  /** Handles all Readys and delivers all messages until the group is idle. */
   settle(): void {
     for (let round = 0; round < 10_000; round++) {
       for (const id of this.members.keys()) this.pump(id)
@@ -147,11 +148,11 @@ export class MemoryGroup {
 
   /** Delivers the queued messages that `which` chooses; those to or from isolated nodes are lost. */
   deliver(which: (message: Message<string>) => boolean = () => true): void {
-    const due: Message<string>[] = []
-    const rest: Message<string>[] = []
-    for (const message of this.queue) (which(message) ? due : rest).push(message)
-    this.queue = rest
-    for (const message of due) {
+    const selected: Message<string>[] = []
+    const remaining: Message<string>[] = []
+    for (const message of this.queue) (which(message) ? selected : remaining).push(message)
+    this.queue = remaining
+    for (const message of selected) {
       if (this.#isolated.has(message.from) || this.#isolated.has(message.to)) continue
       this.members.get(message.to)?.node.step(message)
     }
@@ -167,12 +168,12 @@ export class MemoryGroup {
     for (const id of ids) this.#isolated.add(id)
   }
 
-  /** Ends every isolation. */
+  /** Reconnects all isolated nodes. */
   heal(): void {
     this.#isolated.clear()
   }
 
-  /** Ticks one node, pumping after each tick. */
+  /** Ticks one node, and handles its Readys after each tick. */
   tick(id: NodeId, count = 1): void {
     for (let i = 0; i < count; i++) {
       this.at(id).node.tick()
@@ -180,7 +181,7 @@ export class MemoryGroup {
     }
   }
 
-  /** Ticks all nodes, settling after each tick. */
+  /** Ticks all nodes, and runs the group until it is idle after each tick. */
   tickAll(count = 1): void {
     for (let i = 0; i < count; i++) {
       for (const id of this.members.keys()) this.tick(id)

@@ -34,7 +34,7 @@ export interface StorageHarness<D> {
   sizeOf?(payload: D): number
   /** Whether two payloads are the same. */
   equal(a: D, b: D): boolean
-  /** Whether the storage takes snapshots with state (`data` other than null). Default true. */
+  /** Whether the storage accepts snapshots with state (`data` other than null). Default true. */
   readonly snapshots?: boolean
 }
 
@@ -58,19 +58,19 @@ export function storageConformance<D>(harness: StorageHarness<D>): StorageCheck[
     },
   })
   return [
-    check('an empty log begins and ends at 0, term 0', emptyLog),
-    check('appended entries are read back unchanged, including multi-offset spans', readBack),
-    check('terms are known at every position, within spans too', terms),
-    check('positions round down to the nearest boundary, or to a lower one if only some are known', boundaries),
-    check('a read stops at maxBytes but returns at least one entry', limits),
-    check('truncation and append in one request replace the tail', replaceTail),
-    check('hard state survives a restart, and so does the log', restart),
-    check('the current configuration and its log position survive a restart', configuration),
-    check('replaced entries stay replaced after a restart', restartAfterReplace),
-    check('compaction drops everything below the new start and keeps the term at the start', compaction),
-    check('a start-position hand-over empties the log and begins it there', handOver),
-    check('appending continues after a hand-over and a restart', appendAfterHandOver),
-    check('a snapshot with state comes back', snapshotState),
+    check('an empty log begins and ends at 0, term 0', checkEmptyLog),
+    check('appended entries are read back unchanged, including multi-offset spans', checkReadBack),
+    check('terms are known at every position, within spans too', checkTerms),
+    check('positions round down to the nearest boundary, or to a lower one if only some are known', checkBoundaries),
+    check('a read stops at maxBytes but returns at least one entry', checkReadLimits),
+    check('truncation and append in one request replace the tail', checkReplaceTail),
+    check('hard state survives a restart, and so does the log', checkRestart),
+    check('the current configuration and its log position survive a restart', checkConfiguration),
+    check('replaced entries stay replaced after a restart', checkRestartAfterReplace),
+    check('compaction drops everything below the new start and keeps the term at the start', checkCompaction),
+    check('a start-position hand-over empties the log and begins it there', checkHandOver),
+    check('appending continues after a hand-over and a restart', checkAppendAfterHandOver),
+    check('a snapshot with state comes back', checkSnapshotState),
   ]
 }
 
@@ -170,7 +170,7 @@ function expectEqual(found: unknown, expected: unknown, what: string): void {
   expect(found === expected, `${what} is ${String(found)}, not ${String(expected)}`)
 }
 
-async function emptyLog<D>(log: TestLog<D>): Promise<void> {
+async function checkEmptyLog<D>(log: TestLog<D>): Promise<void> {
   expectEqual(log.storage.startPosition(), 0, 'start')
   expectEqual(log.storage.endPosition(), 0, 'end')
   expectEqual(log.storage.termAt(0), 0, 'term at 0')
@@ -179,7 +179,7 @@ async function emptyLog<D>(log: TestLog<D>): Promise<void> {
   expectEqual(log.storage.initialState().hardState, null, 'hard state')
 }
 
-async function readBack<D>(log: TestLog<D>): Promise<void> {
+async function checkReadBack<D>(log: TestLog<D>): Promise<void> {
   const leader: Entry<D> = { base: 0, end: 1, term: 1, kind: 'leader', bytes: 0, data: null, change: null }
   const entries = [leader, log.entry(1, 4, 1), log.entry(4, 5, 1, 1000), log.entry(5, 100, 2)]
   await log.append(...entries.slice(0, 2))
@@ -190,7 +190,7 @@ async function readBack<D>(log: TestLog<D>): Promise<void> {
   expectEqual(part.length, 2, 'entries of [1, 5)')
 }
 
-async function terms<D>(log: TestLog<D>): Promise<void> {
+async function checkTerms<D>(log: TestLog<D>): Promise<void> {
   await log.append(log.entry(0, 3, 1), log.entry(3, 7, 1), log.entry(7, 9, 4))
   const expected = [
     [1, 1],
@@ -205,7 +205,7 @@ async function terms<D>(log: TestLog<D>): Promise<void> {
   expectEqual(log.storage.termAt(10), 'unavailable', 'term past the end')
 }
 
-async function boundaries<D>(log: TestLog<D>): Promise<void> {
+async function checkBoundaries<D>(log: TestLog<D>): Promise<void> {
   await log.append(log.entry(0, 3, 1), log.entry(3, 4, 1), log.entry(4, 9, 2))
   const expected = [
     [0, 0],
@@ -220,12 +220,15 @@ async function boundaries<D>(log: TestLog<D>): Promise<void> {
   for (const [position, boundary] of expected) {
     const found = log.storage.boundaryAtOrBelow(position)
     const isBoundary = expected.some(([, each]) => each === found)
-    const lower = log.storage.boundaries === 'some' && isBoundary && found < boundary && position < 9
-    expect(lower || found === boundary, `boundary at or below ${position} is ${found}, not ${boundary}`)
+    const isAllowedLowerBoundary = log.storage.boundaries === 'some' && isBoundary && found < boundary && position < 9
+    expect(
+      isAllowedLowerBoundary || found === boundary,
+      `boundary at or below ${position} is ${found}, not ${boundary}`,
+    )
   }
 }
 
-async function limits<D>(log: TestLog<D>): Promise<void> {
+async function checkReadLimits<D>(log: TestLog<D>): Promise<void> {
   const entries = [log.entry(0, 1, 1, 100), log.entry(1, 2, 1, 100), log.entry(2, 3, 1, 100)]
   await log.append(...entries)
   expectEqual((await log.read(0, 3, 0)).length, 1, 'entries within 0 bytes')
@@ -235,7 +238,7 @@ async function limits<D>(log: TestLog<D>): Promise<void> {
   await log.expectLog(...entries)
 }
 
-async function replaceTail<D>(log: TestLog<D>): Promise<void> {
+async function checkReplaceTail<D>(log: TestLog<D>): Promise<void> {
   const kept = log.entry(0, 3, 1)
   await log.append(kept, log.entry(3, 6, 1), log.entry(6, 8, 1))
   const replacement = [log.entry(3, 4, 2), log.entry(4, 5, 2)]
@@ -246,7 +249,7 @@ async function replaceTail<D>(log: TestLog<D>): Promise<void> {
   await log.expectLog(kept, ...replacement)
 }
 
-async function restart<D>(log: TestLog<D>): Promise<void> {
+async function checkRestart<D>(log: TestLog<D>): Promise<void> {
   const entries = [log.entry(0, 2, 1), log.entry(2, 3, 3)]
   await log.write({ hardState: { term: 3, vote: 1, commit: 2 }, entries })
   await log.reopen()
@@ -258,7 +261,7 @@ async function restart<D>(log: TestLog<D>): Promise<void> {
   await log.expectLog(...entries)
 }
 
-async function configuration<D>(log: TestLog<D>): Promise<void> {
+async function checkConfiguration<D>(log: TestLog<D>): Promise<void> {
   if (log.driver.saveConfState === undefined) return
   await log.write({ hardState: { term: 1, vote: 1, commit: 3 }, entries: [log.entry(0, 3, 1), log.entry(3, 5, 1)] })
   const joint: ConfState = { ...confStateOf([1, 2, 4], [5]), votersOutgoing: [1, 2, 3], autoLeave: true }
@@ -271,7 +274,7 @@ async function configuration<D>(log: TestLog<D>): Promise<void> {
   }
 }
 
-async function restartAfterReplace<D>(log: TestLog<D>): Promise<void> {
+async function checkRestartAfterReplace<D>(log: TestLog<D>): Promise<void> {
   const kept = log.entry(0, 1, 1)
   await log.append(kept, log.entry(1, 5, 1), log.entry(5, 6, 1))
   const replacement = log.entry(1, 2, 2)
@@ -281,7 +284,7 @@ async function restartAfterReplace<D>(log: TestLog<D>): Promise<void> {
   expectEqual(log.storage.endPosition(), 2, 'end')
 }
 
-async function compaction<D>(log: TestLog<D>): Promise<void> {
+async function checkCompaction<D>(log: TestLog<D>): Promise<void> {
   if (log.driver.compactTo === null) return
   const last = log.entry(6, 8, 2)
   await log.append(log.entry(0, 3, 1), log.entry(3, 6, 1), last)
@@ -293,22 +296,23 @@ async function compaction<D>(log: TestLog<D>): Promise<void> {
   await log.expectLog(last)
 }
 
-function startAt(position: Position, data: unknown = null): Snapshot {
+/** Creates a snapshot. One without `data` is a *hand-over*: it only tells the storage where its log now starts. */
+function snapshotAt(position: Position, data: unknown = null): Snapshot {
   return { position, term: 2, confState: confStateOf([1, 2, 3]), confPosition: position, data }
 }
 
-async function handOver<D>(log: TestLog<D>): Promise<void> {
+async function checkHandOver<D>(log: TestLog<D>): Promise<void> {
   await log.append(log.entry(0, 3, 1))
-  await log.write({ snapshot: startAt(50), hardState: { term: 2, vote: null, commit: 50 } })
+  await log.write({ snapshot: snapshotAt(50), hardState: { term: 2, vote: null, commit: 50 } })
   expectEqual(log.storage.startPosition(), 50, 'start')
   expectEqual(log.storage.endPosition(), 50, 'end')
   expectEqual(log.storage.termAt(50), 2, 'term at the start')
   expectEqual(log.storage.termAt(49), 'compacted', 'term below the start')
 }
 
-async function appendAfterHandOver<D>(log: TestLog<D>): Promise<void> {
+async function checkAppendAfterHandOver<D>(log: TestLog<D>): Promise<void> {
   const entry = log.entry(50, 53, 2)
-  await log.write({ snapshot: startAt(50), entries: [entry], hardState: { term: 2, vote: null, commit: 50 } })
+  await log.write({ snapshot: snapshotAt(50), entries: [entry], hardState: { term: 2, vote: null, commit: 50 } })
   await log.reopen()
   expectEqual(log.storage.startPosition(), 50, 'start')
   expectEqual(log.storage.termAt(50), 2, 'term at the start')
@@ -317,9 +321,9 @@ async function appendAfterHandOver<D>(log: TestLog<D>): Promise<void> {
   expectEqual(confState.voters.join(), '1,2,3', 'voters')
 }
 
-async function snapshotState<D>(log: TestLog<D>): Promise<void> {
+async function checkSnapshotState<D>(log: TestLog<D>): Promise<void> {
   if (log.harness.snapshots === false) return
-  await log.write({ snapshot: startAt(7, 'state'), hardState: { term: 2, vote: null, commit: 7 } })
+  await log.write({ snapshot: snapshotAt(7, 'state'), hardState: { term: 2, vote: null, commit: 7 } })
   const snapshot = log.storage.snapshot()
   expect(snapshot !== 'unavailable', 'no snapshot')
   expectEqual(snapshot.position, 7, 'position of the snapshot')

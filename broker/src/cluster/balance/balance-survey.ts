@@ -9,6 +9,7 @@ import type { BrokerStatus, PartitionProblemKind, PartitionStatus } from '../clu
 export interface BalanceSurvey {
   readonly brokers: readonly BalancedBroker[]
   readonly partitions: readonly BalancedPartition[]
+  /** The number of partitions with a move in progress. */
   readonly movingCount: number
   /** Human-readable reason why no balancing moves should start now; null if they can. */
   readonly obstacle: string | null
@@ -26,30 +27,30 @@ export interface SurveyInput {
 export function lostBrokers(image: MetadataImage, isUp: (brokerId: number) => boolean): readonly number[] {
   const lost = [...image.brokers.keys()].filter((brokerId) => !isUp(brokerId))
   if (lost.length === 0) return []
-  const holders = new Set<number>()
+  const brokersWithReplicas = new Set<number>()
   for (const { partitions } of image.topicsById.values()) {
     for (const { replicas, target } of partitions) {
-      for (const { brokerId } of target ?? replicas) holders.add(brokerId)
+      for (const { brokerId } of target ?? replicas) brokersWithReplicas.add(brokerId)
     }
   }
-  return lost.filter((brokerId) => holders.has(brokerId))
+  return lost.filter((brokerId) => brokersWithReplicas.has(brokerId))
 }
 
 export function surveyOf({ image, brokers, partitions, abandonedBrokerId }: SurveyInput): BalanceSurvey {
   const statuses = new Map(partitions.map((status) => [raftGroupKey(status.topicId, status.partition), status]))
-  const balanced: BalancedPartition[] = []
+  const balancedPartitions: BalancedPartition[] = []
   /** Bytes being moved to each broker. */
   const incomingBytes = new Map<number, number>()
   let movingCount = 0
-  for (const { name, topicId, partitions: wanted } of image.topicsById.values()) {
-    for (const partition of wanted) {
+  for (const { name, topicId, partitions: partitionImages } of image.topicsById.values()) {
+    for (const partition of partitionImages) {
       const status = statuses.get(raftGroupKey(topicId, partition.partition))
       const logBytes = status?.log?.logBytes ?? 0
       if (partition.target !== null) movingCount++
       for (const brokerId of incomingBrokers(partition))
         incomingBytes.set(brokerId, (incomingBytes.get(brokerId) ?? 0) + logBytes)
       const isKept = image.balance.kept.has(partitionKey({ topicId, partition: partition.partition }))
-      balanced.push({
+      balancedPartitions.push({
         topic: name,
         partition: partition.partition,
         brokerIds: (partition.target ?? partition.replicas).map(({ brokerId }) => brokerId),
@@ -61,7 +62,7 @@ export function surveyOf({ image, brokers, partitions, abandonedBrokerId }: Surv
   }
   return {
     brokers: brokers.flatMap((status) => balancedBroker(image, status, abandonedBrokerId, incomingBytes) ?? []),
-    partitions: balanced,
+    partitions: balancedPartitions,
     movingCount,
     obstacle: blockingReason(image, brokers, partitions, abandonedBrokerId),
   }

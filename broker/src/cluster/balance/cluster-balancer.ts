@@ -42,8 +42,8 @@ export interface ClusterBalancerOptions {
 
 const INTERVAL_MS = 1000
 /**
- * The pause after a survey is this multiple of the survey's duration. Surveys are expensive, because the leaders'
- * responses total megabytes in a large cluster.
+ * A survey queries all brokers for their status. The pause after it is this multiple of its duration. Surveys are
+ * expensive, because the leaders' responses total megabytes in a large cluster.
  */
 const SURVEY_PAUSE_FACTOR = 20
 /**
@@ -68,13 +68,14 @@ export class ClusterBalancer {
   readonly #context: Context
   readonly #options: ClusterBalancerOptions
   readonly #limits: BalanceLimits
-  readonly #cancel: () => void
-  #nextAtMs = 0
+  readonly #cancelTimer: () => void
+  #nextSurveyAtMs = 0
   #isBusy = false
   /** When this broker, as the active controller, first saw each lost broker down. */
   readonly #lostSinceMs = new Map<number, number>()
+  /** Why the last survey found balancing blocked; null if it did not. Kept so that a reason is logged only once. */
   #obstacle: string | null = null
-  /** How often each partition was copied in the current round. */
+  /** How often each partition was copied in the current round, which `requestCount` identifies. */
   #copyCounts: { readonly requestCount: number; readonly byName: Map<string, number> } = {
     requestCount: 0,
     byName: new Map(),
@@ -84,11 +85,11 @@ export class ClusterBalancer {
     this.#context = context
     this.#options = options
     this.#limits = options.limits ?? DEFAULT_BALANCE_LIMITS
-    this.#cancel = context.clock.every(INTERVAL_MS, () => this.#tick())
+    this.#cancelTimer = context.clock.every(INTERVAL_MS, () => this.#tick())
   }
 
   close(): void {
-    this.#cancel()
+    this.#cancelTimer()
   }
 
   #tick(): void {
@@ -101,7 +102,7 @@ export class ClusterBalancer {
     const abandonedBrokerId = this.#abandonedBrokerId()
     const { isPaused, isUnderWay } = image().balance
     if (this.#isBusy || isPaused || (!isUnderWay && abandonedBrokerId === null)) return
-    if (this.#nowMs < this.#nextAtMs || this.#freeSlots() === 0) return
+    if (this.#nowMs < this.#nextSurveyAtMs || this.#freeMoveSlotCount() === 0) return
     this.#isBusy = true
     this.#run(abandonedBrokerId)
       .catch((error: unknown) => {
@@ -122,10 +123,10 @@ export class ClusterBalancer {
     const beganAtMs = this.#nowMs
     const survey = await this.#survey(abandonedBrokerId)
     const tookMs = this.#nowMs - beganAtMs
-    this.#nextAtMs = this.#nowMs + Math.min(SURVEY_PAUSE_MAX_MS, tookMs * SURVEY_PAUSE_FACTOR)
+    this.#nextSurveyAtMs = this.#nowMs + Math.min(SURVEY_PAUSE_MAX_MS, tookMs * SURVEY_PAUSE_FACTOR)
     this.#logObstacle(survey.obstacle)
     if (survey.obstacle !== null) {
-      this.#nextAtMs = Math.max(this.#nextAtMs, this.#nowMs + BLOCKED_SURVEY_INTERVAL_MS)
+      this.#nextSurveyAtMs = Math.max(this.#nextSurveyAtMs, this.#nowMs + BLOCKED_SURVEY_INTERVAL_MS)
       return
     }
     const steps = nextSteps(this.#pinOverCopyLimit(survey, abandonedBrokerId), this.#limits.movesMax)
@@ -136,7 +137,7 @@ export class ClusterBalancer {
         { startedCount, steps: steps.map(formatStep) },
         'moving partitions to balance the cluster',
       )
-    } else if (survey.movingCount === 0) await this.#complete(requestCount)
+    } else if (survey.movingCount === 0) await this.#completeRound(requestCount)
   }
 
   /** Pins the partitions that have reached the copy limit to their current brokers. */
@@ -171,11 +172,11 @@ export class ClusterBalancer {
    * Completes the round, but only once every registered broker is up. Keeping the round open lets a returning broker
    * receive replicas again if its own were moved away while it was down.
    */
-  async #complete(requestCount: number): Promise<void> {
+  async #completeRound(requestCount: number): Promise<void> {
     const { image, logger } = this.#context
     const missing = [...image().brokers.keys()].filter((id) => !this.#options.isUp(id))
     if (missing.length > 0) {
-      this.#nextAtMs = this.#nowMs + BLOCKED_SURVEY_INTERVAL_MS
+      this.#nextSurveyAtMs = this.#nowMs + BLOCKED_SURVEY_INTERVAL_MS
       return
     }
     await this.#options.controller.completeBalancing(requestCount)
@@ -197,12 +198,12 @@ export class ClusterBalancer {
     const lost = lostBrokers(this.#context.image(), this.#options.isUp)
     for (const id of this.#lostSinceMs.keys()) if (!lost.includes(id)) this.#lostSinceMs.delete(id)
     for (const id of lost) if (!this.#lostSinceMs.has(id)) this.#lostSinceMs.set(id, this.#nowMs)
-    const [only] = lost
-    if (only === undefined || lost.length > 1 || lostBrokerMs === 0) return null
-    return this.#nowMs - this.#lostSinceMs.get(only)! >= lostBrokerMs ? only : null
+    const [onlyLostId] = lost
+    if (onlyLostId === undefined || lost.length > 1 || lostBrokerMs === 0) return null
+    return this.#nowMs - this.#lostSinceMs.get(onlyLostId)! >= lostBrokerMs ? onlyLostId : null
   }
 
-  #freeSlots(): number {
+  #freeMoveSlotCount(): number {
     let movingCount = 0
     for (const { partitions } of this.#context.image().topicsById.values()) {
       for (const { target } of partitions) if (target !== null) movingCount++

@@ -1,10 +1,10 @@
 /**
  * Measures how far the brokers' loads are from their targets.
  *
- * Each goal defines a load that partitions put on the brokers that hold or lead them, and a target share for each
- * broker. A broker is *off balance* in a goal if it deviates from its share by more than the tolerance. A step is
- * planned only if a broker is off balance. The *imbalance* is the sum over goals and brokers of (deviation from the
- * share / mean load)². Every step must lower the imbalance.
+ * A *goal* is a kind of load to spread: replica count, bytes or write rate. Each broker has a target share of it.
+ * A broker is *off balance* in a goal if it deviates from its share by more than the tolerance. A step (a replica or
+ * leader move) is planned only if a broker is off balance. The *imbalance* is the sum over goals and brokers of
+ * (deviation from the share / mean load)². Every step must lower the imbalance.
  */
 import type { BalancedBroker, BalancedPartition } from './balance-types.ts'
 
@@ -19,16 +19,16 @@ interface Goal {
   /** Allowed deviation, as a fraction of the broker's share. */
   readonly tolerance: number
   /** Whether shares are proportional to disk size instead of equal. */
-  readonly followsDisk: boolean
+  readonly isProportionalToDisk: boolean
 }
 
-const REPLICAS: Goal = { load: () => 1, floor: 1, tolerance: 0.05, followsDisk: false }
-const BYTES: Goal = { load: ({ logBytes }) => logBytes, floor: GIB, tolerance: 0.1, followsDisk: true }
+const REPLICAS: Goal = { load: () => 1, floor: 1, tolerance: 0.05, isProportionalToDisk: false }
+const BYTES: Goal = { load: ({ logBytes }) => logBytes, floor: GIB, tolerance: 0.1, isProportionalToDisk: true }
 const WRITES: Goal = {
   load: ({ writtenBytesPerSecond }) => writtenBytesPerSecond,
   floor: MIB,
   tolerance: 0.2,
-  followsDisk: false,
+  isProportionalToDisk: false,
 }
 
 /** A partition's load on a broker, by goal. */
@@ -53,8 +53,9 @@ interface GoalState {
   readonly excess: number[]
   /** Target fraction of the total for each broker; they sum to 1. */
   readonly shares: readonly number[]
-  readonly tolerated: readonly number[]
-  /** The mean load. */
+  /** The deviation at which each broker is off balance. */
+  readonly toleratedExcess: readonly number[]
+  /** The mean load per broker, but at least the goal's floor. Deviations are divided by it. */
   readonly scale: number
 }
 
@@ -66,11 +67,11 @@ export class GoalLoads {
     const disks = diskShares(brokers)
     this.#states = goals.map((goal, g) => {
       const total = sums.reduce((sum, loads) => sum + loads[g]!, 0)
-      const shares = brokers.map((_, i) => (goal.followsDisk ? disks[i]! : 1 / brokers.length))
+      const shares = brokers.map((_, i) => (goal.isProportionalToDisk ? disks[i]! : 1 / brokers.length))
       return {
         excess: sums.map((loads, i) => loads[g]! - total * shares[i]!),
         shares,
-        tolerated: shares.map((share) => Math.max(goal.floor, total * share * goal.tolerance)),
+        toleratedExcess: shares.map((share) => Math.max(goal.floor, total * share * goal.tolerance)),
         scale: Math.max(goal.floor, total / brokers.length),
       }
     })
@@ -91,11 +92,11 @@ export class GoalLoads {
     return this.#states.reduce((sum, { excess, scale }) => sum + excess[broker]! / scale, 0)
   }
 
-  /** Whether a step could help: in some goal, `from` is more loaded than `to` and one of the two is off balance. */
-  isWorthAStep(from: number, to: number): boolean {
-    return this.#states.some(({ excess, tolerated }) => {
-      const isOff = excess[from]! >= tolerated[from]! || excess[to]! <= -tolerated[to]!
-      return isOff && excess[from]! > excess[to]!
+  /** Whether a move could help: in some goal, `from` is more loaded than `to` and one of the two is off balance. */
+  couldBenefitFromMove(from: number, to: number): boolean {
+    return this.#states.some(({ excess, toleratedExcess }) => {
+      const isOffBalance = excess[from]! >= toleratedExcess[from]! || excess[to]! <= -toleratedExcess[to]!
+      return isOffBalance && excess[from]! > excess[to]!
     })
   }
 

@@ -3,15 +3,16 @@
  *
  * ```
  *  replicas of abandoned brokers ─> replicas that needlessly share a rack
- *    ─> replicas, by count, bytes and writes ─> preferred leaders, which copies nothing
+ *    ─> replicas, by count, bytes and writes ─> preferred leaders (no data is copied)
  * ```
  * Invariant: a partition keeps its number of replicas, on distinct brokers, and never has more rack sharing than
  * before.
  * Invariant: a balancing step that copies data lowers the replicas' {@link GoalLoads.imbalance} by more than the cost
- * of the copy. A step that only changes a leader lowers the leaders' imbalance. A plan therefore terminates, and its
- * result needs no further plan.
+ * of the copy. A step that only changes a leader lowers the leaders' imbalance. Planning therefore terminates, and
+ * planning again on its result yields no steps.
  *
- * A broker's *position* is its index among the brokers that accept replicas.
+ * A broker's *position* is its index among the brokers that accept replicas. An *abandoned* broker has been down for
+ * so long that its replicas are re-created elsewhere.
  */
 import type { BalanceStep } from '@stratalog/proto'
 import { copyCost, GoalLoads, type Loads, leaderLoads, replicaLoads } from './balance-goals.ts'
@@ -20,9 +21,9 @@ import type { BalancedBroker, BalancedPartition, BrokerLoad } from './balance-ty
 /** Fraction of the disk that must stay free on the broker that receives a replica. */
 const FREE_DISK_FRACTION_MIN = 0.15
 /**
- * Each comparison of two brokers selects the best 1/SELECTION_DIVISOR of the source's partitions. A full plan for
- * thousands of partitions then costs little more than its first steps. If the source has at most this many partitions,
- * each step is the best possible one.
+ * Each comparison of two brokers shortlists the best 1/SELECTION_DIVISOR of the source's partitions, and later steps
+ * reuse that list. A full plan for thousands of partitions then costs little more than its first steps. If the source
+ * has at most SELECTION_DIVISOR partitions, the list has one entry, so each step is the best possible one.
  */
 const SELECTION_DIVISOR = 64
 /** Prevents steps that are caused only by rounding errors. */
@@ -59,12 +60,13 @@ export class BalancePlanner {
   /** The partitions on each broker, by position, including fixed ones. */
   readonly #partitionsByBroker: readonly Set<PlannedPartition>[]
   readonly #partitions: readonly PlannedPartition[]
-  readonly #replicas: GoalLoads
-  readonly #leaders: GoalLoads
-  /** Abandoned brokers, whose replicas must be re-created, and the partitions that still have a replica on one. */
+  readonly #replicaLoads: GoalLoads
+  readonly #leaderLoads: GoalLoads
+  /** Ids of the abandoned brokers, whose replicas must be re-created. */
   readonly #abandoned: ReadonlySet<number>
+  /** Partitions that still have a replica on an abandoned broker. */
   readonly #orphans: Set<PlannedPartition>
-  /** Partitions whose replicas could share fewer racks. */
+  /** Partitions whose replicas could be spread over more racks. */
   readonly #rackSharing: Set<PlannedPartition>
   /** The best candidates from the last comparison of two brokers, the best one last. */
   #shortlist: { readonly from: number; readonly to: number; readonly partitions: PlannedPartition[] } = {
@@ -96,7 +98,7 @@ export class BalancePlanner {
       brokerIds: partition.brokerIds,
     }))
     const held = this.#brokers.map(() => [0, 0, 0])
-    const led = this.#brokers.map(() => [0, 0])
+    const leaderLoadSums = this.#brokers.map(() => [0, 0])
     for (const planned of this.#partitions) {
       for (const [replicaIndex, brokerId] of planned.brokerIds.entries()) {
         const position = this.#positions.get(brokerId)
@@ -104,22 +106,22 @@ export class BalancePlanner {
         this.#partitionsByBroker[position]!.add(planned)
         planned.topicCounts[position]!++
         addTo(held[position]!, planned.loads)
-        if (replicaIndex === 0) addTo(led[position]!, planned.leaderLoads)
+        if (replicaIndex === 0) addTo(leaderLoadSums[position]!, planned.leaderLoads)
       }
     }
-    this.#replicas = GoalLoads.ofReplicas(this.#brokers, held)
-    this.#leaders = GoalLoads.ofLeaders(this.#brokers, led)
+    this.#replicaLoads = GoalLoads.ofReplicas(this.#brokers, held)
+    this.#leaderLoads = GoalLoads.ofLeaders(this.#brokers, leaderLoadSums)
     this.#abandoned = new Set(brokers.filter(({ isAbandoned }) => isAbandoned).map(({ brokerId }) => brokerId))
-    this.#orphans = new Set(this.#partitions.filter((planned) => this.#lostReplica(planned) !== null))
+    this.#orphans = new Set(this.#partitions.filter((planned) => this.#abandonedBrokerOf(planned) !== null))
     const hasSharedRacks = new Set(this.#racks.values()).size < this.#racks.size
     this.#rackSharing = new Set(
-      this.#partitions.filter((planned) => hasSharedRacks && this.#rackStep(planned, false) !== null),
+      this.#partitions.filter((planned) => hasSharedRacks && this.#findRackMove(planned, false) !== null),
     )
   }
 
   /** The imbalance of replicas and of leaders after the steps so far; 0 is perfect. */
   get imbalance(): { readonly replicas: number; readonly leaders: number } {
-    return { replicas: this.#replicas.imbalance, leaders: this.#leaders.imbalance }
+    return { replicas: this.#replicaLoads.imbalance, leaders: this.#leaderLoads.imbalance }
   }
 
   /** Returns the next step, which later steps treat as complete; null if the cluster is balanced. */
@@ -133,17 +135,17 @@ export class BalancePlanner {
   /**
    * Returns the abandoned broker that has a replica of the partition; null if there is none or the replica must stay.
    */
-  #lostReplica({ partition, brokerIds }: PlannedPartition): number | null {
+  #abandonedBrokerOf({ partition, brokerIds }: PlannedPartition): number | null {
     return partition.isFixed ? null : (brokerIds.find((id) => this.#abandoned.has(id)) ?? null)
   }
 
   /** Assigns a lost replica to the least loaded broker in a rack with the fewest of the other replicas. */
   #nextReplacement(): BalanceStep | null {
     for (const planned of this.#orphans) {
-      const lost = this.#lostReplica(planned)
+      const lost = this.#abandonedBrokerOf(planned)
       const inRack = (to: number): number =>
         this.#replicaCountInRackOf(planned, this.#brokers[to]!.brokerId, lost ?? -1)
-      const [to] = this.#byPressure(this.#replicas)
+      const [to] = this.#byPressure(this.#replicaLoads)
         .reverse()
         .filter(
           (position) => !this.#partitionsByBroker[position]!.has(planned) && this.#hasFreeSpace(planned, position),
@@ -162,37 +164,37 @@ export class BalancePlanner {
     this.#partitionsByBroker[to]!.add(planned)
     planned.topicCounts[to]!++
     this.#freeBytes[to]! -= partition.logBytes
-    this.#replicas.add(planned.loads, to)
-    if (replicaIndex === 0) this.#leaders.add(planned.leaderLoads, to)
-    if (this.#lostReplica(planned) === null) this.#orphans.delete(planned)
+    this.#replicaLoads.add(planned.loads, to)
+    if (replicaIndex === 0) this.#leaderLoads.add(planned.leaderLoads, to)
+    if (this.#abandonedBrokerOf(planned) === null) this.#orphans.delete(planned)
     return stepOf(planned, brokerIds, partition.logBytes)
   }
 
   #nextRackStep(): Candidate | null {
     for (const planned of this.#rackSharing) {
-      const candidate = this.#rackStep(planned, true)
+      const candidate = this.#findRackMove(planned, true)
       if (candidate !== null) return candidate
     }
     return null
   }
 
   /**
-   * Moves a replica from the rack with the most replicas to one with fewer.
+   * Finds the best move of a replica from a shared rack to a rack with fewer of the partition's replicas.
    * @param needsFreeSpace whether the target must have free space.
    */
-  #rackStep(planned: PlannedPartition, needsFreeSpace: boolean): Candidate | null {
+  #findRackMove(planned: PlannedPartition, needsFreeSpace: boolean): Candidate | null {
     if (planned.partition.isFixed || !this.#sharesRack(planned)) return null
     let best: Candidate | null = null
     let bestScore = 0
     for (const brokerId of planned.brokerIds) {
       const from = this.#positions.get(brokerId)
-      const neighbours = this.#replicaCountInRackOf(planned, brokerId, brokerId)
-      if (from === undefined || neighbours === 0) continue
+      const sameRackCount = this.#replicaCountInRackOf(planned, brokerId, brokerId)
+      if (from === undefined || sameRackCount === 0) continue
       for (const [to, other] of this.#brokers.entries()) {
         if (planned.brokerIds.includes(other.brokerId) || (needsFreeSpace && !this.#hasFreeSpace(planned, to))) continue
-        const fewer = neighbours - this.#replicaCountInRackOf(planned, other.brokerId, brokerId)
-        if (fewer <= 0) continue
-        const score = fewer * 1e6 + this.#replicas.pressure(from) - this.#replicas.pressure(to)
+        const sharingReduction = sameRackCount - this.#replicaCountInRackOf(planned, other.brokerId, brokerId)
+        if (sharingReduction <= 0) continue
+        const score = sharingReduction * 1e6 + this.#replicaLoads.pressure(from) - this.#replicaLoads.pressure(to)
         if (best !== null && score <= bestScore) continue
         best = { planned, from, to }
         bestScore = score
@@ -205,10 +207,10 @@ export class BalancePlanner {
   #nextReplicaStep(): Candidate | null {
     const chosen = this.#nextFromShortlist()
     if (chosen !== null) return chosen
-    const order = this.#byPressure(this.#replicas)
+    const order = this.#byPressure(this.#replicaLoads)
     for (const from of order) {
       for (const to of order.toReversed()) {
-        if (from === to || !this.#replicas.isWorthAStep(from, to)) continue
+        if (from === to || !this.#replicaLoads.couldBenefitFromMove(from, to)) continue
         this.#shortlist = { from, to, partitions: this.#bestBetween(from, to) }
         const first = this.#nextFromShortlist()
         if (first !== null) return first
@@ -219,7 +221,7 @@ export class BalancePlanner {
 
   #nextFromShortlist(): Candidate | null {
     const { from, to, partitions } = this.#shortlist
-    while (partitions.length > 0 && this.#replicas.isWorthAStep(from, to)) {
+    while (partitions.length > 0 && this.#replicaLoads.couldBenefitFromMove(from, to)) {
       const planned = partitions.pop()!
       if (this.#gain(planned, from, to) > GAIN_MIN) return { planned, from, to }
     }
@@ -246,8 +248,10 @@ export class BalancePlanner {
    * also improve the balance of preferred leaders.
    */
   #preference({ topicCounts, leaderLoads, brokerIds }: PlannedPartition, from: number, to: number): number {
-    const spreadGain = this.#replicas.gainOfCount(topicCounts[from]! - topicCounts[to]!)
-    return spreadGain + (brokerIds[0] === this.#brokers[from]!.brokerId ? this.#leaders.gain(leaderLoads, from, to) : 0)
+    const spreadGain = this.#replicaLoads.gainOfCount(topicCounts[from]! - topicCounts[to]!)
+    return (
+      spreadGain + (brokerIds[0] === this.#brokers[from]!.brokerId ? this.#leaderLoads.gain(leaderLoads, from, to) : 0)
+    )
   }
 
   /** Returns the gain of moving a replica minus its cost; 0 if it cannot move. */
@@ -258,7 +262,7 @@ export class BalancePlanner {
       this.#partitionsByBroker[to]!.has(planned)
     )
       return 0
-    const gain = this.#replicas.gain(planned.loads, from, to) - planned.copyCost
+    const gain = this.#replicaLoads.gain(planned.loads, from, to) - planned.copyCost
     if (gain <= GAIN_MIN || !this.#hasFreeSpace(planned, to)) return 0
     const [sourceId, targetId] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
     return this.#replicaCountInRackOf(planned, targetId, sourceId) >
@@ -268,11 +272,11 @@ export class BalancePlanner {
   }
 
   #nextLeaderStep(): BalanceStep | null {
-    const order = this.#byPressure(this.#leaders)
+    const order = this.#byPressure(this.#leaderLoads)
     for (const from of order) {
       const sourceId = this.#brokers[from]!.brokerId
       for (const to of order.toReversed()) {
-        if (from === to || !this.#leaders.isWorthAStep(from, to)) continue
+        if (from === to || !this.#leaderLoads.couldBenefitFromMove(from, to)) continue
         let best: PlannedPartition | null = null
         let bestGain = GAIN_MIN
         for (const planned of this.#partitionsByBroker[from]!) {
@@ -282,7 +286,7 @@ export class BalancePlanner {
             !this.#partitionsByBroker[to]!.has(planned)
           )
             continue
-          const gain = this.#leaders.gain(planned.leaderLoads, from, to)
+          const gain = this.#leaderLoads.gain(planned.leaderLoads, from, to)
           if (gain <= bestGain) continue
           best = planned
           bestGain = gain
@@ -304,9 +308,9 @@ export class BalancePlanner {
     planned.topicCounts[to]!++
     this.#freeBytes[from]! += partition.logBytes
     this.#freeBytes[to]! -= partition.logBytes
-    this.#replicas.move(planned.loads, from, to)
-    if (replicaIndex === 0) this.#leaders.move(planned.leaderLoads, from, to)
-    if (this.#rackStep(planned, false) === null) this.#rackSharing.delete(planned)
+    this.#replicaLoads.move(planned.loads, from, to)
+    if (replicaIndex === 0) this.#leaderLoads.move(planned.leaderLoads, from, to)
+    if (this.#findRackMove(planned, false) === null) this.#rackSharing.delete(planned)
     return stepOf(planned, brokerIds, partition.logBytes)
   }
 
@@ -314,7 +318,7 @@ export class BalancePlanner {
     const { brokerIds } = planned
     const leader = this.#brokers[to]!.brokerId
     planned.brokerIds = [leader, ...brokerIds.filter((brokerId) => brokerId !== leader)]
-    this.#leaders.move(planned.leaderLoads, from, to)
+    this.#leaderLoads.move(planned.leaderLoads, from, to)
     return stepOf(planned, brokerIds, 0)
   }
 
@@ -371,6 +375,7 @@ function bytesOf(partitions: readonly BalancedPartition[]): number {
   return partitions.reduce((sum, { logBytes }) => sum + logBytes, 0)
 }
 
+/** Returns the name of a broker's failure domain. A broker without a rack counts as a rack of its own. */
 function rackName(brokerId: number, rack: string): string {
   return rack === '' ? `broker ${brokerId}` : `rack ${rack}`
 }

@@ -3,19 +3,19 @@ import { StratalogError } from '@stratalog/proto'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'
 import type { ClassicIdentity } from './classic-types.ts'
 
-/** Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
+/** Returns the member with this member id and instance id. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
 export function checkMember(
   classic: ClassicGroup,
   groupId: string,
   { memberId, instanceId }: Pick<ClassicIdentity, 'memberId' | 'instanceId'>,
 ): ClassicMember | StratalogError {
-  const holder = instanceId === null ? memberId : classic.instances.get(instanceId)
-  if (holder === undefined) return unknownClassicMember(groupId, memberId)
-  if (holder !== memberId) return instanceMismatch(groupId, memberId, instanceId)
+  const currentMemberId = instanceId === null ? memberId : classic.instances.get(instanceId)
+  if (currentMemberId === undefined) return unknownClassicMember(groupId, memberId)
+  if (currentMemberId !== memberId) return instanceMismatch(groupId, memberId, instanceId)
   return classic.members.get(memberId) ?? unknownClassicMember(groupId, memberId)
 }
 
-/** Errors: those of {@link checkMember}, ILLEGAL_GENERATION. */
+/** Like {@link checkMember}, but also returns ILLEGAL_GENERATION if the request has the wrong generation. */
 export function checkGeneration(
   classic: ClassicGroup,
   groupId: string,

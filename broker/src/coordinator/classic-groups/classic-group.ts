@@ -17,18 +17,22 @@ import { NO_BYTES } from './classic-value.ts'
 
 export type ClassicState = 'empty' | 'preparing' | 'completing' | 'stable'
 
-/** Maximum wait for the JoinGroup of a client that has no member id yet, and so cannot send heartbeats. */
+/** How long a new member may wait for its first join response. It cannot send heartbeats until then. */
 const NEW_MEMBER_TIMEOUT_MS = 300_000
 
 export class ClassicMember {
   readonly memberId: string
+  /** The metadata from the member's JoinGroup: client, timeouts and protocols. */
   value: Omit<ClassicMemberValue, 'memberId' | 'assignment'>
   /** The assignment of the last completed generation. The member may read these partitions until it gets a new one. */
   assignment: Buffer = NO_BYTES
   /** Whether the member has yet to receive its first join response. */
   isNew = false
   lastHeartbeatMs: number
-  /** The generation that the member sends until it rejoins after a group conversion; null = the group's generation. */
+  /**
+   * Set when the group converts from server-side assignment: the generation that the member keeps sending until it
+   * rejoins. Null otherwise.
+   */
   formerGeneration: number | null = null
 
   constructor(memberId: string, value: ClassicMember['value'], nowMs: number) {
@@ -62,7 +66,7 @@ export class ClassicGroup {
   /**
    * The remaining time by which the initial rebalance of an empty group may be delayed; null in any other rebalance.
    */
-  delayLeftMs: number | null = null
+  remainingInitialDelayMs: number | null = null
   /** Whether a member has joined since the initial rebalance was last delayed. */
   hasNewMember = false
 
@@ -157,7 +161,7 @@ export class ClassicGroup {
     return voted
   }
 
-  /** Extends the deadlines by the time during which no request could be received. */
+  /** Extends the deadlines by `lostMs`, the time during which the coordinator could not receive requests. */
   extendDeadlines(lostMs: number, nowMs: number): void {
     this.joinDeadlineMs += lostMs
     this.syncDeadlineMs += lostMs

@@ -9,7 +9,7 @@ import {
   type ClassicChange,
   completeSyncs,
   endJoining,
-  rebalanceWithout,
+  rebalanceAfterRemoval,
   removeClassicMember,
 } from './rebalance.ts'
 
@@ -32,8 +32,9 @@ export function sync(change: ClassicChange, request: ClassicSync, requestId: num
     pending.classicResponses.push({ requestId, response: classic.syncResponse(member) })
     return null
   }
-  const former = classic.syncing.get(member)
-  if (former !== undefined) pending.classicResponses.push({ requestId: former, response: rebalanceInProgress(groupId) })
+  const earlierRequestId = classic.syncing.get(member)
+  if (earlierRequestId !== undefined)
+    pending.classicResponses.push({ requestId: earlierRequestId, response: rebalanceInProgress(groupId) })
   classic.syncing.set(member, requestId)
   if (classic.leaderId === member.memberId) completeSyncs(change, request.assignments)
   return null
@@ -74,29 +75,29 @@ export function checkCommitter(
  * @returns an error or null for each member.
  */
 export function leaveAll(change: ClassicChange, leaves: readonly ClassicLeave[]): readonly (StratalogError | null)[] {
-  const left: string[] = []
+  const leftMemberIds: string[] = []
   const results = leaves.map((each) => {
     const result = leaveOne(change, each)
     if (result instanceof StratalogError) return result
-    left.push(result)
+    leftMemberIds.push(result)
     return null
   })
-  if (left.length > 0) rebalanceWithout(change, `${left.join(', ')} left`)
+  if (leftMemberIds.length > 0) rebalanceAfterRemoval(change, `${leftMemberIds.join(', ')} left`)
   return results
 }
 
-/** @returns the id of the member that has left. */
+/** Removes one member, and returns its id. */
 function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave): string | StratalogError {
   const { classic, pending } = change
   const { groupId } = pending.group
   if (classic.pendingMembers.delete(memberId)) return memberId
-  const holder = memberId === '' && instanceId !== null ? classic.instances.get(instanceId) : memberId
-  if (holder === undefined) return unknownClassicMember(groupId, instanceId ?? '')
-  const member = checkMember(classic, groupId, { memberId: holder, instanceId })
+  const leavingId = memberId === '' && instanceId !== null ? classic.instances.get(instanceId) : memberId
+  if (leavingId === undefined) return unknownClassicMember(groupId, instanceId ?? '')
+  const member = checkMember(classic, groupId, { memberId: leavingId, instanceId })
   if (member instanceof StratalogError) return member
   removeClassicMember(change, member)
-  pending.events.push(`member ${holder} of group ${groupId} left`)
-  return holder
+  pending.events.push(`member ${leavingId} of group ${groupId} left`)
+  return leavingId
 }
 
 /** Handles expired deadlines. */
@@ -108,7 +109,7 @@ export function expireClassic(change: ClassicChange): void {
     if (deadlineMs <= nowMs) classic.pendingMembers.delete(memberId)
   const expired = [...classic.members.values()].filter((member) => classic.deadlineOf(member) <= nowMs)
   removeAll(change, expired, ({ value }) => `it sent no heartbeat for ${value.sessionTimeoutMs} ms`)
-  if (expired.length > 0 || (hadPending && classic.pendingMembers.size === 0)) continueWithout(change, expired)
+  if (expired.length > 0 || (hadPending && classic.pendingMembers.size === 0)) rebalanceAfterExpiry(change, expired)
   if (classic.joinDeadlineMs <= nowMs) endJoining(change)
   if (classic.syncDeadlineMs > nowMs) return
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
@@ -117,9 +118,10 @@ export function expireClassic(change: ClassicChange): void {
   if (unsynced.length > 0) beginRebalance(change, 'members did not send SyncGroup in time')
 }
 
-function continueWithout(change: ClassicChange, expired: readonly ClassicMember[]): void {
-  if (expired.length > 0) rebalanceWithout(change, `${expired.map(({ memberId }) => memberId).join(', ')} timed out`)
-  else if (change.classic.state === 'preparing') rebalanceWithout(change, '')
+function rebalanceAfterExpiry(change: ClassicChange, expired: readonly ClassicMember[]): void {
+  if (expired.length > 0)
+    rebalanceAfterRemoval(change, `${expired.map(({ memberId }) => memberId).join(', ')} timed out`)
+  else if (change.classic.state === 'preparing') rebalanceAfterRemoval(change, '')
 }
 
 function removeAll(
@@ -138,8 +140,8 @@ function checkProtocol(
   { classic, pending }: ClassicChange,
   { protocolType, protocol }: ClassicSync,
 ): StratalogError | null {
-  const isSame = (protocolType ?? classic.protocolType) === classic.protocolType
-  if (isSame && (protocol ?? classic.protocol) === classic.protocol) return null
+  const isSameType = (protocolType ?? classic.protocolType) === classic.protocolType
+  if (isSameType && (protocol ?? classic.protocol) === classic.protocol) return null
   const text = `SyncGroup specifies protocol ${protocolType}/${protocol}, but group ${pending.group.groupId} uses ${classic.protocolType}/${classic.protocol}`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }

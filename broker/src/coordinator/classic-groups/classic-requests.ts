@@ -21,8 +21,8 @@ import { checkJoin } from './classic-limits.ts'
 import { checkCommitter, heartbeat, leaveAll, sync } from './classic-membership.ts'
 import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './classic-types.ts'
 import { join } from './joins.ts'
-import { checkMixed, heartbeatMixed, joinMixed, leaveMixed, syncMixed } from './mixed-members.ts'
-import { type ClassicChange, rebalanceWithout, removeClassicMember } from './rebalance.ts'
+import { checkMixedMember, heartbeatMixed, joinMixed, leaveMixed, syncMixed } from './mixed-members.ts'
+import { type ClassicChange, rebalanceAfterRemoval, removeClassicMember } from './rebalance.ts'
 
 const EMPTY_OUTCOME = { records: [], response: null, wakes: [], events: [] } as const
 
@@ -37,7 +37,7 @@ export class ClassicRequests {
 
   join(request: ClassicJoin, requestId: number, nowMs: number): Result<null> {
     const { groupId, memberId } = request
-    const group = this.#table.findOrCreate(groupId)
+    const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const error = checkJoin(request, this.#table.context.config)
     if (error !== null) return error
@@ -80,7 +80,7 @@ export class ClassicRequests {
    * Called when a client disconnects while its JoinGroup is waiting. A new dynamic member is removed, because no client
    * has received its member id.
    */
-  abandon(groupId: string, requestId: number, nowMs: number): Result<null> {
+  abandonJoin(groupId: string, requestId: number, nowMs: number): Result<null> {
     const change = this.#changeOf(groupId, '', nowMs)
     if (change instanceof StratalogError) return change
     const { classic, pending } = change
@@ -88,7 +88,7 @@ export class ClassicRequests {
       if (joinId !== requestId || !member.isNew || member.value.instanceId !== null) continue
       removeClassicMember(change, member)
       pending.events.push(`member ${member.memberId} of group ${groupId} was removed: its connection was closed`)
-      rebalanceWithout(change, `${member.memberId} disconnected`)
+      rebalanceAfterRemoval(change, `${member.memberId} disconnected`)
       break
     }
     return this.#table.finish(pending, null)
@@ -108,7 +108,7 @@ export class ClassicRequests {
     transaction: TransactionId | null = null,
   ): Result<readonly CommittedOffset[]> {
     const isTransactional = transaction !== null
-    const group = this.#table.findOrCreate(groupId, !isTransactional)
+    const group = this.#table.getOrCreateConsumerGroup(groupId, !isTransactional)
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
     const member = identity !== null && identity.generation < 0 && group.memberCount === 0 ? null : identity
@@ -127,7 +127,7 @@ export class ClassicRequests {
   }
 
   /**
-   * See `OffsetRequests.fetch`.
+   * Returns committed offsets; see `OffsetRequests.fetch`.
    * @param caller checked only if the group uses server-side assignment.
    */
   fetch(
@@ -136,13 +136,13 @@ export class ClassicRequests {
     partitions: Assignment | null,
     isStable: boolean,
   ): Result<readonly CommittedOffset[]> {
-    const group = this.#table.findOrCreate(groupId, true)
+    const group = this.#table.getOrCreateConsumerGroup(groupId, true)
     if (group instanceof StratalogError) return group
     const error = caller !== null && group.usesServerAssignment ? checkMemberEpoch(group, caller) : null
     return error ?? { ...EMPTY_OUTCOME, response: fetchKafkaOffsets(group, partitions, isStable) }
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, also for a non-empty group that uses server-side assignment. */
+  /** Describes a classic group. Errors: GROUP_ID_NOT_FOUND, also for a non-empty group with server-side assignment. */
   describe(groupId: string): ClassicDescription | StratalogError {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
@@ -160,14 +160,17 @@ export class ClassicRequests {
     return error ?? EMPTY_OUTCOME
   }
 
-  /** Returns a record collector if the group has members and uses server-side assignment, else null. */
+  /**
+   * Returns a record collector if the group has members and uses server-side assignment, else null. Such a group is
+   * *mixed* if it has classic members too; see mixed-members.ts.
+   */
   #pendingIfServerAssigned(groupId: string, nowMs: number): PendingRecords | null {
     const group = this.#table.groups.get(groupId)
     return group === undefined || group.members.size === 0 ? null : this.#table.pendingOf(group, nowMs)
   }
 
   #changeOf(groupId: string, memberId: string, nowMs: number): ClassicChange | StratalogError {
-    const group = this.#table.findOrCreate(groupId)
+    const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const { classic } = group
     return classic === null
@@ -195,11 +198,11 @@ function checkCommittingMember(
   if (group.members.get(memberId)?.value.classic === undefined) {
     return checkMemberEpoch(group, { memberId, memberEpoch: generation })
   }
-  const member = checkMixed(group, identity)
+  const member = checkMixedMember(group, identity)
   return member instanceof StratalogError ? member : null
 }
 
-/** As in Kafka, every wrong epoch is reported as stale. Clients then retry with their current epoch. */
+/** Checks a member's epoch. As in Kafka, every wrong epoch is reported as stale, so that the client retries. */
 function checkMemberEpoch(
   { groupId, members }: Group,
   { memberId, memberEpoch }: MemberIdentity,

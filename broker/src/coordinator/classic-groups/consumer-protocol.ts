@@ -59,7 +59,10 @@ export function readAssignment(assignment: Buffer, topics: TopicCatalog): Assign
   return read === null ? EMPTY_ASSIGNMENT : partitionsOf(read.message.assignedPartitions, topics)
 }
 
-/** @param version the version of the member's subscription. */
+/**
+ * Encodes an assignment.
+ * @param version the version of the member's subscription.
+ */
 export function writeAssignment(assignment: Assignment, version: number, topics: TopicCatalog): Buffer {
   const message = { assignedPartitions: namedPartitions(assignment, topics), userData: null }
   return writeVersioned(ConsumerProtocolAssignment, message, version)
@@ -78,10 +81,10 @@ export function writeSubscription(subscription: ConsumerSubscription, topics: To
 }
 
 function writeVersioned<Message>(type: MessageType<Message>, message: Draft<Message>, version: number): Buffer {
-  const known = Math.min(version, type.versions[1])
+  const supportedVersion = Math.min(version, type.versions[1])
   const writer = new KafkaWriter()
-  writer.int16(known)
-  type.write(writer, known, message)
+  writer.int16(supportedVersion)
+  type.write(writer, supportedVersion, message)
   return Buffer.concat(writer.finish())
 }
 

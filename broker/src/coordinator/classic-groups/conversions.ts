@@ -32,7 +32,7 @@ import {
 } from './consumer-protocol.ts'
 import { beginRebalance, storeGeneration } from './rebalance.ts'
 
-/** Checks whether a classic group can convert to server-side assignment. Null for a group without classic members. */
+/** Returns an error if the group has classic members that are not consumers, which prevents a conversion; else null. */
 export function checkConvertible({ group, context }: PendingRecords): StratalogError | null {
   const { classic, groupId } = group
   if (classic === null || classic.members.size === 0) return null
@@ -72,8 +72,8 @@ export function convertToServerAssignment(pending: PendingRecords): void {
 }
 
 /**
- * Whether {@link convertToServerAssignment} wrote this group record. Its records have neither an assignor nor classic
- * state. The same is true for the first generation of a new classic group, but that record has no topics version.
+ * Whether {@link convertToServerAssignment} wrote this group record. Such a record has no assignor and no classic
+ * state. Neither does the first record of a new classic group, which differs by having no topics version.
  */
 export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }: GroupValue): boolean {
   return classic === undefined && assignor === '' && topicsVersion > 0 && emptySinceMs === null
@@ -133,7 +133,10 @@ function isConsumer(protocols: readonly ClassicProtocol[], topics: TopicCatalog)
   return subscriptionIn(protocols, topics) !== null
 }
 
-/** @param assignedToAll all partitions that the group's leader assigned. */
+/**
+ * Writes the records that make a classic member a member of the converted group.
+ * @param assignedToAll all partitions that the group's leader assigned.
+ */
 function convertMember(
   pending: PendingRecords,
   classic: ClassicGroup,

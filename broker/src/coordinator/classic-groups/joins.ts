@@ -27,7 +27,7 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
   const known = checkMember(classic, groupId, request)
   if (known instanceof StratalogError) return known
   if (classic.state === 'preparing' || mustRebalance(change, known, request)) {
-    update(known, request)
+    updateMemberValue(known, request)
     deferJoinResponse(change, known, requestId)
     rebalance(change, `member ${memberId} rejoined`)
     return null
@@ -40,14 +40,14 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
 function joinNewMember(change: ClassicChange, request: ClassicJoin, requestId: number): void {
   const { classic, pending } = change
   const { instanceId, newMemberId, requiresMemberId, sessionTimeoutMs, groupId } = request
-  const former = instanceId === null ? undefined : classic.instances.get(instanceId)
-  if (former !== undefined) {
-    replaceStatic(change, classic.members.get(former)!, request, requestId)
+  const previousMemberId = instanceId === null ? undefined : classic.instances.get(instanceId)
+  if (previousMemberId !== undefined) {
+    replaceStatic(change, classic.members.get(previousMemberId)!, request, requestId)
   } else if (instanceId === null && requiresMemberId) {
     classic.pendingMembers.set(newMemberId, pending.nowMs + sessionTimeoutMs)
     const text = `member ${newMemberId} of group ${groupId} must rejoin with this member id`
     const response = StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId: newMemberId } })
-    pending.classicResponses.push({ requestId, response: response })
+    pending.classicResponses.push({ requestId, response })
   } else addMember(change, request, requestId)
 }
 
@@ -67,23 +67,28 @@ function addMember(change: ClassicChange, request: ClassicJoin, requestId: numbe
 /**
  * Replaces a static member with its restarted process. In a stable group it keeps its partitions without a rebalance.
  */
-function replaceStatic(change: ClassicChange, former: ClassicMember, request: ClassicJoin, requestId: number): void {
+function replaceStatic(
+  change: ClassicChange,
+  previousMember: ClassicMember,
+  request: ClassicJoin,
+  requestId: number,
+): void {
   const { classic, pending } = change
   const { groupId, newMemberId, canSkipAssignment } = request
   const formerLeaderId = classic.leaderId
-  for (const waitingRequestId of [classic.joining.get(former), classic.syncing.get(former)]) {
+  for (const waitingRequestId of [classic.joining.get(previousMember), classic.syncing.get(previousMember)]) {
     if (waitingRequestId !== undefined)
       pending.classicResponses.push({
         requestId: waitingRequestId,
-        response: fencedInstance(groupId, former.memberId, request.instanceId),
+        response: fencedInstance(groupId, previousMember.memberId, request.instanceId),
       })
   }
-  classic.remove(former)
+  classic.remove(previousMember)
   const member = new ClassicMember(newMemberId, memberValue(request), pending.nowMs)
-  member.assignment = former.assignment
+  member.assignment = previousMember.assignment
   classic.add(member)
-  if (formerLeaderId === former.memberId) classic.leaderId = newMemberId
-  pending.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${former.memberId}`)
+  if (formerLeaderId === previousMember.memberId) classic.leaderId = newMemberId
+  pending.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${previousMember.memberId}`)
   if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
     deferJoinResponse(change, member, requestId)
     // In `completing` the leader may assign partitions to the old member id, which no longer exists.
@@ -95,7 +100,8 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   const isLeader = classic.leaderId === newMemberId
   const response = classic.joinResponse(member, isLeader && canSkipAssignment)
   // An older client would recompute the assignment if the response named it as leader.
-  const adjusted = isLeader && !canSkipAssignment ? { ...response, leaderId: former.memberId, members: [] } : response
+  const adjusted =
+    isLeader && !canSkipAssignment ? { ...response, leaderId: previousMember.memberId, members: [] } : response
   pending.classicResponses.push({ requestId, response: adjusted })
 }
 
@@ -106,15 +112,15 @@ function mustRebalance({ classic }: ClassicChange, { memberId, value }: ClassicM
 }
 
 function deferJoinResponse({ classic, pending }: ClassicChange, member: ClassicMember, requestId: number): void {
-  const former = classic.joining.get(member)
+  const earlierRequestId = classic.joining.get(member)
   // The client no longer waits for its earlier JoinGroup.
-  if (former !== undefined) {
-    pending.classicResponses.push({ requestId: former, response: rebalanceInProgress(pending.group.groupId) })
+  if (earlierRequestId !== undefined) {
+    pending.classicResponses.push({ requestId: earlierRequestId, response: rebalanceInProgress(pending.group.groupId) })
   }
   classic.joining.set(member, requestId)
 }
 
-function update(member: ClassicMember, request: ClassicJoin): void {
+function updateMemberValue(member: ClassicMember, request: ClassicJoin): void {
   member.value = { ...memberValue(request), instanceId: member.value.instanceId }
 }
 
@@ -126,10 +132,10 @@ function memberValue(request: ClassicJoin): ClassicMember['value'] {
 /** Checks the group size limit. During a rebalance, only members that have rejoined count. */
 function checkGroupSize({ classic, pending }: ClassicChange, memberId: string): StratalogError | null {
   const { groupSizeMax } = pending.context.config
-  const isJoining = classic.state === 'preparing'
+  const isPreparing = classic.state === 'preparing'
   const known = classic.members.get(memberId)
-  if (known !== undefined && (!isJoining || classic.joining.has(known))) return null
-  const count = isJoining ? classic.joining.size : classic.members.size
+  if (known !== undefined && (!isPreparing || classic.joining.has(known))) return null
+  const count = isPreparing ? classic.joining.size : classic.members.size
   if (count < groupSizeMax && (memberId !== '' || classic.pendingMembers.size < groupSizeMax)) return null
   const text = `group ${pending.group.groupId} has ${count} members; the limit is ${groupSizeMax}`
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })

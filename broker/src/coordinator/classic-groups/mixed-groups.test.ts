@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'
-import { ok, parts, refused } from '../consumer-groups/test/shard-fixture.ts'
+import { assertRejected, ok, parts } from '../consumer-groups/test/shard-fixture.ts'
 import type { SyncResponse } from './classic-types.ts'
 import { writeAssignment } from './consumer-protocol.ts'
 import {
@@ -40,15 +40,15 @@ function rejoin(
 
 test('a consumer that joins a classic group converts it to server-side assignment, and the classic member rejoins', () => {
   const { group, memberId, generation } = withClassicMember()
-  const joined = ok(group.coordinated('new')).response
+  const joined = ok(group.consumerHeartbeat('new')).response
   assert.equal(joined.assignment?.size, 0, 'nothing is free yet')
   assert.equal(group.commit(memberId, generation), null, 'it still commits what it has read')
-  assert.equal(group.beat(memberId, generation), 'REBALANCE_IN_PROGRESS')
+  assert.equal(group.heartbeat(memberId, generation), 'REBALANCE_IN_PROGRESS')
   const next = rejoin(group, memberId)
   assert.equal(next.read.length, 2)
-  assert.equal(group.beat(memberId, next.generation), null)
-  assert.equal(group.beat(memberId, generation), 'ILLEGAL_GENERATION')
-  const taken = ok(group.coordinated('new', joined.memberEpoch)).response.assignment
+  assert.equal(group.heartbeat(memberId, next.generation), null)
+  assert.equal(group.heartbeat(memberId, generation), 'ILLEGAL_GENERATION')
+  const taken = ok(group.consumerHeartbeat('new', joined.memberEpoch)).response.assignment
   assert.deepEqual([...next.read, ...[...taken!.values()].flat()].sort(), [0, 1, 2, 3])
   const { members, isClassic } = group.describeAll()
   assert.equal(isClassic, false)
@@ -63,14 +63,14 @@ test('a consumer that joins a classic group converts it to server-side assignmen
 
 test('a cooperative member keeps reading its retained partitions, and releases the rest with its next JoinGroup', () => {
   const { group, memberId } = withClassicMember()
-  const { memberEpoch } = ok(group.coordinated('new')).response
+  const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
   const first = rejoin(group, memberId, parts(1, 0, 1, 2, 3))
   assert.equal(first.read.length, 2)
-  assert.equal(ok(group.coordinated('new', memberEpoch)).response.assignment, null, 'nothing is released yet')
-  assert.equal(group.beat(memberId, first.generation), 'REBALANCE_IN_PROGRESS')
+  assert.equal(ok(group.consumerHeartbeat('new', memberEpoch)).response.assignment, null, 'nothing is released yet')
+  assert.equal(group.heartbeat(memberId, first.generation), 'REBALANCE_IN_PROGRESS')
   const second = rejoin(group, memberId, parts(1, ...first.read))
   assert.deepEqual(second.read, first.read)
-  const taken = ok(group.coordinated('new', memberEpoch)).response.assignment
+  const taken = ok(group.consumerHeartbeat('new', memberEpoch)).response.assignment
   assert.equal([...taken!.values()].flat().length, 2)
 })
 
@@ -89,12 +89,12 @@ test('a cooperative member that missed its last assignment keeps what it reads w
   group.join('m-1', consumer(parts(1, 0, 1)))
   assert.equal(codeOf(group.sync('m-2', generation + 1)), 'REBALANCE_IN_PROGRESS')
   group.join('m-2', consumer(parts(1, 2, 3)))
-  assert.equal(ok(group.coordinated('new')).response.assignment?.size, 0, 'nothing is free yet')
+  assert.equal(ok(group.consumerHeartbeat('new')).response.assignment?.size, 0, 'nothing is free yet')
 })
 
 test('partitions that a member reports as owned do not override the assignment of the leader', () => {
   const group = new ClassicFixture()
-  const { ids, generation } = group.stable(2, (i) => consumer(i === 0 ? parts(1, 0, 1, 2, 3) : undefined))
+  const { ids, generation } = group.createStableGroup(2, (i) => consumer(i === 0 ? parts(1, 0, 1, 2, 3) : undefined))
   const [first, second] = ids as [string, string]
   group.join(first, consumer(parts(1, 0, 1, 2, 3)))
   const next = joinedOf(group.join(second, consumer())).generation
@@ -103,35 +103,35 @@ test('partitions that a member reports as owned do not override the assignment o
     [first]: writeAssignment(parts(1, 0, 1), 1, TOPICS),
     [second]: writeAssignment(parts(1, 2, 3), 1, TOPICS),
   })
-  ok(group.coordinated('new'))
+  ok(group.consumerHeartbeat('new'))
   const assigned = new Map(group.describeAll().members.map((member) => [member.memberId, member.assigned]))
   assert.deepEqual([assigned.get(first), assigned.get(second)], [parts(1, 0, 1), parts(1, 2, 3)])
 })
 
 test('a classic member that joins a consumer group receives its id first', () => {
   const group = new ClassicFixture()
-  const { memberEpoch } = ok(group.coordinated('new')).response
+  const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
   assert.equal(codeOf(group.join('', { ...consumer(), requiresMemberId: true })), 'MEMBER_ID_REQUIRED')
   const { generation, leaderId, members } = joinedOf(group.join('given', { ...consumer(), requiresMemberId: true }))
   assert.deepEqual([leaderId, members.length], ['', 0], 'only the coordinator assigns')
   assert.deepEqual(partitionsOf(group.sync('given', generation)), [])
-  const released = ok(group.coordinated('new', memberEpoch, parts(1, 0, 1, 2, 3))).response
+  const released = ok(group.consumerHeartbeat('new', memberEpoch, parts(1, 0, 1, 2, 3))).response
   assert.equal([...released.assignment!.values()].flat().length, 2)
-  assert.equal(group.beat('given', generation), null, 'nothing is free yet')
-  ok(group.coordinated('new', released.memberEpoch, released.assignment!))
-  assert.equal(group.beat('given', generation), 'REBALANCE_IN_PROGRESS')
+  assert.equal(group.heartbeat('given', generation), null, 'nothing is free yet')
+  ok(group.consumerHeartbeat('new', released.memberEpoch, released.assignment!))
+  assert.equal(group.heartbeat('given', generation), 'REBALANCE_IN_PROGRESS')
   assert.equal(rejoin(group, 'given').read.length, 2)
 })
 
 test('the group returns to client-side assignment when the last consumer leaves', () => {
   const { group, memberId } = withClassicMember()
-  const { memberEpoch } = ok(group.coordinated('new')).response
+  const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
   const { generation } = rejoin(group, memberId)
-  ok(group.coordinated('new', memberEpoch))
-  ok(group.coordinated('new', -1))
+  ok(group.consumerHeartbeat('new', memberEpoch))
+  ok(group.consumerHeartbeat('new', -1))
   assert.equal(group.describeAll().isClassic, true)
   assert.equal(group.commit(memberId, generation), null, 'it still commits what it has read')
-  assert.equal(group.beat(memberId, generation), 'REBALANCE_IN_PROGRESS')
+  assert.equal(group.heartbeat(memberId, generation), 'REBALANCE_IN_PROGRESS')
   const again = joinedOf(group.join(memberId, consumer()))
   assert.deepEqual([again.leaderId, again.members.length], [memberId, 1])
   assert.ok(again.generation > generation)
@@ -140,17 +140,17 @@ test('the group returns to client-side assignment when the last consumer leaves'
 test('a static member that missed a client-side rebalance can no longer commit', () => {
   const group = new ClassicFixture()
   const patient = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 5000 }
-  const { ids } = group.stable(2, (i) => ({ ...consumer(), ...patient, instanceId: `i-${i}` }))
+  const { ids } = group.createStableGroup(2, (i) => ({ ...consumer(), ...patient, instanceId: `i-${i}` }))
   const [absent, present] = ids as [string, string]
-  ok(group.coordinated('new'))
+  ok(group.consumerHeartbeat('new'))
   const instanceOf = (id: string): string => (id === ids[0] ? 'i-0' : 'i-1')
   const join = (id: string) => group.join(id, { ...consumer(), ...patient, instanceId: instanceOf(id) })
   const { generation } = joinedOf(join(absent))
   assert.equal(group.commit(absent, generation), null)
-  ok(group.coordinated('new', -1))
+  ok(group.consumerHeartbeat('new', -1))
   assert.equal(group.commit(absent, generation), null, 'no other member has its partitions yet')
   const joining = join(present)
-  group.pass(6000)
+  group.advanceTime(6000)
   const next = joinedOf(joining)
   assert.equal(next.leaderId, present)
   group.sync(
@@ -165,12 +165,12 @@ test('a static member that missed a client-side rebalance can no longer commit',
 
 test('a new coordinator resumes with members of both kinds, and with a group that has just changed', () => {
   const { group, memberId } = withClassicMember()
-  const { memberEpoch } = ok(group.coordinated('new')).response
+  const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
   const { generation } = rejoin(group, memberId)
   group.failOver()
-  assert.equal(group.beat(memberId, generation), null)
-  ok(group.coordinated('new', memberEpoch))
-  ok(group.coordinated('new', -1))
+  assert.equal(group.heartbeat(memberId, generation), null)
+  ok(group.consumerHeartbeat('new', memberEpoch))
+  ok(group.consumerHeartbeat('new', -1))
   group.failOver()
   assert.equal(group.describeAll().isClassic, true)
   assert.equal(group.state, 'stable')
@@ -179,13 +179,13 @@ test('a new coordinator resumes with members of both kinds, and with a group tha
 test('after every prefix of the log another coordinator can resume', () => {
   const { group, memberId } = withClassicMember()
   assert.deepEqual(group.leave(memberId), [null])
-  const { memberEpoch } = ok(group.coordinated('new')).response
+  const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
   const { generation } = joinedOf(group.join('', consumer()))
   assert.ok(generation > memberEpoch)
-  ok(group.coordinated('new', memberEpoch))
-  ok(group.coordinated('new', -1))
+  ok(group.consumerHeartbeat('new', memberEpoch))
+  ok(group.consumerHeartbeat('new', -1))
   joinedOf(group.join(group.describeAll().members[0]!.memberId, consumer()))
-  ok(group.coordinated('last'))
+  ok(group.consumerHeartbeat('last'))
   const whole = [...group.log]
   for (let count = 0; count <= whole.length; count++) {
     group.log.length = 0
@@ -197,23 +197,23 @@ test('after every prefix of the log another coordinator can resume', () => {
 
 test('a classic member that does not rejoin in time is removed', () => {
   const { group, memberId, generation } = withClassicMember()
-  const { memberEpoch } = ok(group.coordinated('new')).response
+  const { memberEpoch } = ok(group.consumerHeartbeat('new')).response
   for (let ms = 0; ms < 60_000; ms += 5000) {
-    assert.equal(group.beat(memberId, generation), 'REBALANCE_IN_PROGRESS')
-    ok(group.coordinated('new', memberEpoch))
-    group.pass(5000)
+    assert.equal(group.heartbeat(memberId, generation), 'REBALANCE_IN_PROGRESS')
+    ok(group.consumerHeartbeat('new', memberEpoch))
+    group.advanceTime(5000)
   }
-  assert.equal(group.beat(memberId, generation), 'UNKNOWN_MEMBER_ID')
-  const { assignment } = ok(group.coordinated('new', memberEpoch)).response
+  assert.equal(group.heartbeat(memberId, generation), 'UNKNOWN_MEMBER_ID')
+  const { assignment } = ok(group.consumerHeartbeat('new', memberEpoch)).response
   assert.equal([...assignment!.values()].flat().length, 4)
 })
 
 test('only consumers can be mixed', () => {
   const workers = new ClassicFixture()
   joinedOf(workers.join('', { protocolType: 'connect', protocols: protocols('own') }))
-  refused(workers.coordinated('new'), 'INCONSISTENT_GROUP_PROTOCOL', /type connect/)
+  assertRejected(workers.consumerHeartbeat('new'), 'INCONSISTENT_GROUP_PROTOCOL', /type connect/)
   const consumers = new ClassicFixture()
-  ok(consumers.coordinated('new'))
+  ok(consumers.consumerHeartbeat('new'))
   assert.equal(codeOf(consumers.join('', { protocolType: 'connect' })), 'INCONSISTENT_GROUP_PROTOCOL')
   joinedOf(consumers.join('', consumer(EMPTY_ASSIGNMENT, 'range')))
   assert.equal(codeOf(consumers.join('', consumer(EMPTY_ASSIGNMENT, 'sticky'))), 'INCONSISTENT_GROUP_PROTOCOL')

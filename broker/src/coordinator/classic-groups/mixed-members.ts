@@ -14,7 +14,7 @@ import { type Assignment, filterAssignment, intersection, union } from '../consu
 import type { Group } from '../consumer-groups/group.ts'
 import { checkSubscription } from '../consumer-groups/group-limits.ts'
 import type { Member } from '../consumer-groups/member.ts'
-import { admit, checkGroupCapacity, removeMember, updateMemberMetadata } from '../consumer-groups/membership.ts'
+import { addMember, checkGroupCapacity, removeMember, updateMemberMetadata } from '../consumer-groups/membership.ts'
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { hasChangeFor, reconcile } from '../consumer-groups/reconciliation.ts'
 import { assignPartitions } from '../consumer-groups/targets.ts'
@@ -30,7 +30,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
   const subscription = protocolType === CONSUMER_PROTOCOL ? subscriptionIn(protocols, context.topics) : null
   if (subscription === null || !hasCommonProtocol(group, request)) return noCommonProtocol(request)
   const { topics, rack } = subscription
-  const checked = {
+  const subscriptionToCheck = {
     topics,
     rack,
     topicPattern: '',
@@ -39,11 +39,11 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
     rebalanceTimeoutMs: 0,
     sessionTimeoutMs: 0,
   }
-  const former = instanceId === null ? undefined : group.members.get(group.instances.get(instanceId) ?? '')
+  const instanceOwner = instanceId === null ? undefined : group.members.get(group.instances.get(instanceId) ?? '')
   const known = group.members.get(request.memberId)
   const error =
-    checkSubscription(checked, context.config, true) ??
-    checkIdentity(pending, request, known, former) ??
+    checkSubscription(subscriptionToCheck, context.config, true) ??
+    checkIdentity(pending, request, known, instanceOwner) ??
     checkExpiredMember(request, known, subscription)
   if (error !== null) return error
   const memberId = request.memberId === '' ? request.newMemberId : request.memberId
@@ -56,7 +56,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
     return null
   }
   const value = memberValueOf(request, subscription)
-  if (known === undefined) admit(pending, memberId, value, former ?? null)
+  if (known === undefined) addMember(pending, memberId, value, instanceOwner ?? null)
   else {
     updateMemberMetadata(pending, known, value)
     release(pending, known, ownedBy(pending, known, subscription.owned))
@@ -78,13 +78,13 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
     },
   })
   // The new member may have replaced the last non-classic member.
-  if (former !== undefined) maybeConvertToClassic(pending)
+  if (instanceOwner !== undefined) maybeConvertToClassic(pending)
   return null
 }
 
 export function syncMixed(pending: PendingRecords, request: ClassicSync, requestId: number): StratalogError | null {
   const { group, context, nowMs, classicResponses } = pending
-  const member = checkMixed(group, request)
+  const member = checkMixedMember(group, request)
   if (member instanceof StratalogError) return member
   member.recordHeartbeat(nowMs)
   const { protocols, version } = member.value.classic!
@@ -98,7 +98,7 @@ export function syncMixed(pending: PendingRecords, request: ClassicSync, request
 
 /** Handles a heartbeat. REBALANCE_IN_PROGRESS means that the member must rejoin within its rebalance timeout. */
 export function heartbeatMixed({ group, nowMs }: PendingRecords, identity: ClassicIdentity): StratalogError | null {
-  const member = checkMixed(group, identity)
+  const member = checkMixedMember(group, identity)
   if (member instanceof StratalogError) return member
   member.recordHeartbeat(nowMs)
   if (member.current.revoking.size === 0 && !hasChangeFor(group, member)) return null
@@ -118,8 +118,8 @@ export function leaveMixed(
   const { groupId } = group
   let hasLeft = false
   const results = leaves.map(({ memberId, instanceId }) => {
-    const holder = instanceId === null ? memberId : group.instances.get(instanceId)
-    const member = group.members.get(holder ?? '')
+    const currentMemberId = instanceId === null ? memberId : group.instances.get(instanceId)
+    const member = group.members.get(currentMemberId ?? '')
     if (member === undefined) return unknownClassicMember(groupId, memberId)
     if (memberId !== '' && member.memberId !== memberId) return fencedInstance(groupId, memberId, instanceId)
     removeMember(pending, member)
@@ -131,13 +131,14 @@ export function leaveMixed(
   return results
 }
 
-/** Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION. */
-export function checkMixed(group: Group, identity: ClassicIdentity): Member | StratalogError {
+/** Returns the classic member with this identity. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION. */
+export function checkMixedMember(group: Group, identity: ClassicIdentity): Member | StratalogError {
   const { groupId } = group
   const { memberId, instanceId, generation } = identity
-  const holder = instanceId === null ? memberId : group.instances.get(instanceId)
-  if (holder !== undefined && holder !== memberId) return instanceMismatch(groupId, memberId, instanceId)
-  const member = holder === undefined ? undefined : group.members.get(holder)
+  const currentMemberId = instanceId === null ? memberId : group.instances.get(instanceId)
+  if (currentMemberId !== undefined && currentMemberId !== memberId)
+    return instanceMismatch(groupId, memberId, instanceId)
+  const member = currentMemberId === undefined ? undefined : group.members.get(currentMemberId)
   if (member?.value.classic === undefined) return unknownClassicMember(groupId, memberId)
   const { memberEpoch } = member.current
   if (generation === memberEpoch) return member
@@ -149,13 +150,13 @@ function checkIdentity(
   pending: PendingRecords,
   { groupId, memberId, instanceId }: ClassicJoin,
   known: Member | undefined,
-  former: Member | undefined,
+  instanceOwner: Member | undefined,
 ): StratalogError | null {
-  if (former !== undefined && memberId !== '' && former.memberId !== memberId) {
+  if (instanceOwner !== undefined && memberId !== '' && instanceOwner.memberId !== memberId) {
     return fencedInstance(groupId, memberId, instanceId)
   }
   if (known !== undefined && known.value.classic === undefined) return unknownClassicMember(groupId, memberId)
-  return known === undefined && former === undefined ? checkGroupCapacity(pending) : null
+  return known === undefined && instanceOwner === undefined ? checkGroupCapacity(pending) : null
 }
 
 /**
@@ -174,7 +175,7 @@ function checkExpiredMember(
  * coordinator's catalog, so while the catalog is stale, the member's partitions of those topics are added back.
  */
 function ownedBy({ group, context }: PendingRecords, { current }: Member, owned: Assignment): Assignment {
-  if (!group.isRetargetDue) return owned
+  if (!group.needsTargetUpdate) return owned
   const held = union(current.assigned, current.revoking)
   return union(
     owned,

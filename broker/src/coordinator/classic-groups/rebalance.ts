@@ -22,7 +22,7 @@ export function rebalance(change: ClassicChange, reason: string): void {
 }
 
 /** Starts or advances a rebalance after members were removed. */
-export function rebalanceWithout(change: ClassicChange, reason: string): void {
+export function rebalanceAfterRemoval(change: ClassicChange, reason: string): void {
   const { classic } = change
   // The only member of a new group has left, so there is no need to wait for others.
   if (classic.state === 'preparing' && classic.isUnused) completeJoins(change)
@@ -40,35 +40,35 @@ export function beginRebalance(change: ClassicChange, reason: string): void {
   classic.syncing.clear()
   classic.unsynced.clear()
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
-  const isFirst = classic.state === 'empty'
+  const isInitialRebalance = classic.state === 'empty'
   classic.state = 'preparing'
   events.push(`group ${group.groupId} is rebalancing after generation ${classic.generation}: ${reason}`)
   const { initialRebalanceDelayMs } = context.config
-  if (isFirst && initialRebalanceDelayMs > 0) {
+  if (isInitialRebalance && initialRebalanceDelayMs > 0) {
     classic.hasNewMember = false
     classic.joinDeadlineMs = nowMs + initialRebalanceDelayMs
-    classic.delayLeftMs = Math.max(0, classic.rebalanceTimeoutMs - initialRebalanceDelayMs)
+    classic.remainingInitialDelayMs = Math.max(0, classic.rebalanceTimeoutMs - initialRebalanceDelayMs)
   } else if (classic.haveAllJoined) completeJoins(change)
   else classic.joinDeadlineMs = nowMs + classic.rebalanceTimeoutMs
 }
 
 function continueRebalance(change: ClassicChange): void {
   const { classic } = change
-  if (classic.delayLeftMs === null && classic.haveAllJoined) completeJoins(change)
+  if (classic.remainingInitialDelayMs === null && classic.haveAllJoined) completeJoins(change)
 }
 
 /** Handles the join deadline. For an empty group, the deadline is extended while new members keep joining. */
 export function endJoining(change: ClassicChange): void {
   const { classic, pending } = change
-  const { delayLeftMs } = classic
-  if (!classic.hasNewMember || delayLeftMs === null || delayLeftMs === 0) {
+  const { remainingInitialDelayMs } = classic
+  if (!classic.hasNewMember || remainingInitialDelayMs === null || remainingInitialDelayMs === 0) {
     completeJoins(change)
     return
   }
-  const delayMs = Math.min(pending.context.config.initialRebalanceDelayMs, delayLeftMs)
+  const delayMs = Math.min(pending.context.config.initialRebalanceDelayMs, remainingInitialDelayMs)
   classic.hasNewMember = false
   classic.joinDeadlineMs = pending.nowMs + delayMs
-  classic.delayLeftMs = delayLeftMs - delayMs
+  classic.remainingInitialDelayMs = remainingInitialDelayMs - delayMs
 }
 
 /** Starts the next generation. Dynamic members that did not rejoin are removed; static members are kept. */
@@ -80,7 +80,7 @@ function completeJoins(change: ClassicChange): void {
     classic.remove(member)
     events.push(`member ${member.memberId} of group ${group.groupId} was removed: it did not rejoin in time`)
   }
-  classic.delayLeftMs = null
+  classic.remainingInitialDelayMs = null
   classic.joinDeadlineMs = Number.POSITIVE_INFINITY
   if (classic.members.size === 0) {
     becomeEmpty(change)

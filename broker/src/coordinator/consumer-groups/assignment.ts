@@ -13,14 +13,14 @@ export const EMPTY_ASSIGNMENT: Assignment = new Map()
 
 /** Builds an assignment from entries in any order, ignoring duplicate partitions. */
 export function assignmentOf(entries: Iterable<readonly [string, Iterable<number>]>): Assignment {
-  const gathered = new Map<string, number[]>()
+  const partitionsByTopic = new Map<string, number[]>()
   for (const [topicId, partitions] of entries) {
-    const list = gathered.get(topicId)
-    if (list === undefined) gathered.set(topicId, Array.from(partitions))
+    const list = partitionsByTopic.get(topicId)
+    if (list === undefined) partitionsByTopic.set(topicId, Array.from(partitions))
     else for (const partition of partitions) list.push(partition)
   }
   const set = new Map<string, readonly number[]>()
-  for (const [topicId, list] of gathered) if (list.length > 0) set.set(topicId, ascending(list))
+  for (const [topicId, list] of partitionsByTopic) if (list.length > 0) set.set(topicId, sortedDistinct(list))
   return set
 }
 
@@ -35,9 +35,12 @@ export function hasPartition(set: Assignment, topicId: string, partition: number
   return partitions !== undefined && indexOf(partitions, partition) >= 0
 }
 
-export function hasSome(set: Assignment, passes: (topicId: string, partition: number) => boolean): boolean {
+export function hasMatchingPartition(
+  set: Assignment,
+  predicate: (topicId: string, partition: number) => boolean,
+): boolean {
   for (const [topicId, partitions] of set) {
-    if (partitions.some((partition) => passes(topicId, partition))) return true
+    if (partitions.some((partition) => predicate(topicId, partition))) return true
   }
   return false
 }
@@ -52,12 +55,15 @@ export function sameAssignment(left: Assignment, right: Assignment): boolean {
   return true
 }
 
-/** @returns `set` itself if every partition passes. */
-export function filterAssignment(set: Assignment, passes: (topicId: string, partition: number) => boolean): Assignment {
+/** Keeps the partitions that match the predicate. Returns `set` itself if all of them do. */
+export function filterAssignment(
+  set: Assignment,
+  predicate: (topicId: string, partition: number) => boolean,
+): Assignment {
   let changed = false
   const kept = new Map<string, readonly number[]>()
   for (const [topicId, partitions] of set) {
-    const passing = partitions.filter((partition) => passes(topicId, partition))
+    const passing = partitions.filter((partition) => predicate(topicId, partition))
     if (passing.length !== partitions.length) changed = true
     if (passing.length > 0) kept.set(topicId, passing.length === partitions.length ? partitions : passing)
   }
@@ -80,7 +86,7 @@ export function union(left: Assignment, right: Assignment): Assignment {
   const all = new Map(left)
   for (const [topicId, partitions] of right) {
     const others = all.get(topicId)
-    all.set(topicId, others === undefined ? partitions : ascending([...others, ...partitions]))
+    all.set(topicId, others === undefined ? partitions : sortedDistinct([...others, ...partitions]))
   }
   return all
 }
@@ -95,7 +101,7 @@ export function checkAssignment(set: Assignment): void {
   }
 }
 
-function ascending(list: number[]): readonly number[] {
+function sortedDistinct(list: number[]): readonly number[] {
   list.sort((left, right) => left - right)
   return list.filter((partition, i) => i === 0 || partition !== list[i - 1])
 }

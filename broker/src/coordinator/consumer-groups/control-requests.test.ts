@@ -8,7 +8,7 @@ import type { GroupRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
 import type { Result } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
-import { at, CONFIG, ok, refused, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, at, CONFIG, ok, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
 
 const JOBS = topic('jobs', 1, 2)
 const ID = topicId(1)
@@ -40,7 +40,7 @@ test('controls survive a failover from the log and from a checkpoint, and omitte
   const { stateBytes } = fixture.shard
   for (const records of [log, [...fixture.shard.checkpoint()]]) {
     fixture.failOver(records.map(throughCodec))
-    assert.deepEqual(fixture.shard.controls.of('g', ID), { ...CONTROLS, isPaused: false })
+    assert.deepEqual(fixture.shard.controls.get('g', ID), { ...CONTROLS, isPaused: false })
     assert.equal(fixture.shard.stateBytes, stateBytes)
   }
 })
@@ -50,7 +50,7 @@ test('a change without effect writes nothing, and bindings start the group', () 
   assert.deepEqual(ok(alter(fixture, { isPaused: false, rateLimit: null })).records, [])
   assert.equal(fixture.shard.groupCount, 0)
   ok(alter(fixture, { bindings: [] }))
-  assert.deepEqual(fixture.shard.queueStarts(ID, 2), [[0, 0]])
+  assert.deepEqual(fixture.shard.firstOpenOffsets(ID, 2), [[0, 0]])
   ok(alter(fixture, CONTROLS))
   assert.deepEqual(ok(alter(fixture, CONTROLS)).records, [])
   assert.deepEqual(ok(alter(fixture, NO_CONTROLS)).records, [
@@ -62,13 +62,13 @@ test('controls are removed with the topic, the group and its progress, but not b
   const removals: readonly ((fixture: ShardFixture) => unknown)[] = [
     (fixture) => fixture.setTopics(),
     ({ shard }) => ok(shard.deleteGroup('g', 0)),
-    ({ shard }) => ok(shard.queues.restart('g', ID, null, 0)),
+    ({ shard }) => ok(shard.queues.resetProgress('g', ID, null, 0)),
   ]
   for (const remove of removals) {
     const fixture = new ShardFixture([JOBS])
     ok(alter(fixture, CONTROLS))
-    ok(fixture.shard.queues.restart('g', ID, new Map([[0, 7]]), 0))
-    assert.deepEqual(fixture.shard.controls.of('g', ID), CONTROLS)
+    ok(fixture.shard.queues.resetProgress('g', ID, new Map([[0, 7]]), 0))
+    assert.deepEqual(fixture.shard.controls.get('g', ID), CONTROLS)
     remove(fixture)
     assert.deepEqual([fixture.shard.groupCount, fixture.shard.stateBytes], [0, 0])
   }
@@ -88,14 +88,17 @@ test('changes beyond a limit, for a consumer group or below feature level 3 are 
     [bound('', Array(17).fill(HEADERS[0])), /headers .* is 17/],
     [bound('', [{ key: 'k', value: Buffer.alloc(65_536) }]), /all bindings in bytes is 65537/],
   ]
-  for (const [change, message] of cases) refused(alter(fixture, change), 'INVALID_REQUEST', message)
+  for (const [change, message] of cases) assertRejected(alter(fixture, change), 'INVALID_REQUEST', message)
   assert.equal(fixture.shard.groupCount, 0)
   ok(fixture.commit(null, at(1, 0, 1)))
-  refused(alter(fixture, CONTROLS), 'INCONSISTENT_GROUP_PROTOCOL')
+  assertRejected(alter(fixture, CONTROLS), 'INCONSISTENT_GROUP_PROTOCOL')
   fixture.shard = new GroupShard(CONFIG, { allows: (feature) => feature !== 'queue-controls' })
   fixture.shard.becomeLeader(fixture.topics, 0)
-  refused(alter(fixture, CONTROLS), 'INVALID_REQUEST', /queue controls need feature level 3/)
-  refused(fixture.shard.backup.import('g', { kind: 'controls', topicId: ID, controls: CONTROLS }, 0), 'INVALID_REQUEST')
+  assertRejected(alter(fixture, CONTROLS), 'INVALID_REQUEST', /queue controls need feature level 3/)
+  assertRejected(
+    fixture.shard.backup.import('g', { kind: 'controls', topicId: ID, controls: CONTROLS }, 0),
+    'INVALID_REQUEST',
+  )
 })
 
 test('an import keeps the controls that a group already has', () => {
@@ -109,17 +112,17 @@ test('an import keeps the controls that a group already has', () => {
 
 test('queue progress never expires, although the group once had members', () => {
   const fixture = new ShardFixture([JOBS])
-  ok(fixture.beat('m', { subscription: subscribe(['jobs']) }))
+  ok(fixture.heartbeat('m', { subscription: subscribe(['jobs']) }))
   fixture.leave('m')
   const end = { type: 'queue-end', groupId: 'g', topicId: ID, partition: 0, value: { endOffset: 9 } } as const
   fixture.log.push(...ok(fixture.shard.queues.save('g', [end], fixture.nowMs)).records)
   for (const change of [() => undefined, () => fixture.failOver()]) {
     change()
-    fixture.pass(2 * CONFIG.offsetsRetentionMs)
-    assert.deepEqual(fixture.shard.queueStarts(ID, 1), [[9]])
+    fixture.advanceTime(2 * CONFIG.offsetsRetentionMs)
+    assert.deepEqual(fixture.shard.firstOpenOffsets(ID, 1), [[9]])
     assert.ok((fixture.shard.nextDeadlineMs() ?? Number.POSITIVE_INFINITY) > fixture.nowMs)
   }
   fixture.setTopics()
-  fixture.pass(2 * CONFIG.offsetsRetentionMs)
+  fixture.advanceTime(2 * CONFIG.offsetsRetentionMs)
   assert.equal(fixture.state, 'gone')
 })

@@ -16,11 +16,11 @@ export class ControlRequests {
   }
 
   /** Returns the controls of a group, which need not exist. */
-  of(groupId: string, topicId: string): GroupControls {
+  get(groupId: string, topicId: string): GroupControls {
     return this.#table.groups.get(groupId)?.queues.controls(topicId) ?? NO_CONTROLS
   }
 
-  /** @returns the updated controls. Errors: INVALID_GROUP_ID; those of {@link changeControls}. */
+  /** Changes the controls and returns them. Errors: INVALID_GROUP_ID, and any error of {@link changeControls}. */
   alter(groupId: string, topicId: string, change: ControlsChange, nowMs: number): Result<GroupControls> {
     const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
@@ -30,9 +30,8 @@ export class ControlRequests {
 }
 
 /**
- * Changes a group's controls. If the group has no progress on the queue yet, setting controls or bindings starts it at
- * offset 0. Jobs are then retained for the group until its first worker connects. A change without effect writes
- * nothing.
+ * Changes a group's controls. If the group has no progress on the queue yet, setting controls or bindings starts the
+ * group at offset 0, so that jobs are retained until its first worker connects. A change without effect writes nothing.
  *
  * Errors: INVALID_REQUEST, also if the feature level is too low; UNKNOWN_TOPIC_ID; INCONSISTENT_GROUP_PROTOCOL for a
  * consumer group.
@@ -49,14 +48,14 @@ export function changeControls(
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
   const error = checkControls(change) ?? checkNotConsumerGroup(group)
   if (error !== null) return error
-  const former = queues.controls(topicId)
-  const controls = { ...former, ...change }
+  const previous = queues.controls(topicId)
+  const controls = { ...previous, ...change }
   if (!queues.hasTopic(topicId) && (hasControls(controls) || change.bindings !== undefined)) {
     for (let partition = 0; partition < topic.partitionCount; partition++) {
       pending.put({ type: 'queue-end', groupId, topicId, partition, value: { endOffset: 0 } })
     }
   }
-  if (sameControls(former, controls)) return null
+  if (sameControls(previous, controls)) return null
   pending.put({ type: 'queue-controls', groupId, topicId, value: hasControls(controls) ? controls : null })
   pending.events.push(`group ${groupId} on queue ${topic.name}: ${summaryOf(controls)}`)
   return null

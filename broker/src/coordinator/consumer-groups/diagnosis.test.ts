@@ -32,9 +32,9 @@ test('reports a stalled handler, missed heartbeats and a temporary leave', () =>
   const fixture = new ShardFixture([topic('orders', 1, 2)])
   const a = fixture.join('a', ['orders'], {}, 'inst')
   const stalls = [{ topicId: topicId(1), partition: 1, offset: 77, forMs: 95_000 }]
-  ok(fixture.beat('a', { memberEpoch: a.memberEpoch, stalls }))
+  ok(fixture.heartbeat('a', { memberEpoch: a.memberEpoch, stalls }))
   assert.deepEqual(reasons(fixture), ['Member inst (test) has been at offset 77 of orders-1 for 1 min 35 s.'])
-  ok(fixture.beat('a', { memberEpoch: a.memberEpoch }))
+  ok(fixture.heartbeat('a', { memberEpoch: a.memberEpoch }))
   fixture.nowMs += 20_000
   assert.deepEqual(reasons(fixture), [
     'Member inst (test) has sent no heartbeat for 20 s and holds 2 partitions; it is removed in 25 s.',

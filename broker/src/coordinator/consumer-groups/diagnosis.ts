@@ -34,10 +34,10 @@ export function diagnoseGroup(
   if (group.members.length === 0) {
     return isCaughtUp ? partitionFindings : ['The group has no members.', ...partitionFindings]
   }
-  const silentMs = MISSED_HEARTBEATS * heartbeatIntervalMs
+  const silenceLimitMs = MISSED_HEARTBEATS * heartbeatIntervalMs
   return [
     ...partitionFindings,
-    ...group.members.flatMap((member) => describeMember(member, topicName, silentMs)),
+    ...group.members.flatMap((member) => describeMember(member, topicName, silenceLimitMs)),
     ...describeRevocations(group, topicName),
     ...describeAssignment(group),
   ]
@@ -58,21 +58,23 @@ function describeIssue(issue: PartitionIssue, topicName: TopicNames): string {
   }
 }
 
-function describeMember(member: MemberDescription, topicName: TopicNames, silentMs: number): string[] {
+function describeMember(member: MemberDescription, topicName: TopicNames, silenceLimitMs: number): string[] {
   const name = nameOf(member)
   const sentences = member.stalls.map(({ topicId, partition, offset, forMs }) => {
     return `${name} has been at offset ${offset} of ${topicName(topicId)}-${partition} for ${formatDuration(forMs)}.`
   })
   if (member.away) {
-    const leftMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
-    const kept = partitionCount(member.target)
-    return [`${name} has left temporarily; ${partitions(kept)} reserved for it for another ${formatDuration(leftMs)}.`]
+    const remainingMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
+    const reservedCount = partitionCount(member.target)
+    return [
+      `${name} has left temporarily; ${partitions(reservedCount)} reserved for it for another ${formatDuration(remainingMs)}.`,
+    ]
   }
-  if (member.silentMs > silentMs) {
-    const leftMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
-    const held = partitionCount(member.assigned) + partitionCount(member.revoking)
+  if (member.silentMs > silenceLimitMs) {
+    const remainingMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
+    const heldCount = partitionCount(member.assigned) + partitionCount(member.revoking)
     sentences.push(
-      `${name} has sent no heartbeat for ${formatDuration(member.silentMs)} and holds ${held} partitions; it is removed in ${formatDuration(leftMs)}.`,
+      `${name} has sent no heartbeat for ${formatDuration(member.silentMs)} and holds ${heldCount} partitions; it is removed in ${formatDuration(remainingMs)}.`,
     )
   }
   return sentences
@@ -83,11 +85,11 @@ function describeRevocations(group: GroupDescription, topicName: TopicNames): st
   return group.members
     .filter(({ revoking }) => revoking.size > 0)
     .map((member) => {
-      const leftMs = Math.max(0, member.subscription.rebalanceTimeoutMs - (member.revokingForMs ?? 0))
+      const remainingMs = Math.max(0, member.subscription.rebalanceTimeoutMs - (member.revokingForMs ?? 0))
       const others = group.members.filter((other) => other !== member && waitsFor(other, member.revoking)).map(nameOf)
       const waiting = others.length === 0 ? '' : `; ${formatList(others)} wait${others.length === 1 ? 's' : ''} for it`
       const since = formatDuration(member.revokingForMs ?? 0)
-      return `Rebalancing: ${nameOf(member)} has been releasing ${formatPartitions(member.revoking, topicName)} for ${since}${waiting}. It is removed in ${formatDuration(leftMs)} unless it is done by then.`
+      return `Rebalancing: ${nameOf(member)} has been releasing ${formatPartitions(member.revoking, topicName)} for ${since}${waiting}. It is removed in ${formatDuration(remainingMs)} unless it is done by then.`
     })
 }
 

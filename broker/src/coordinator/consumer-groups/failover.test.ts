@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
-import { at, ok, parts, refused, ShardFixture, topic } from './test/shard-fixture.ts'
+import { assertRejected, at, ok, parts, ShardFixture, topic } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 
@@ -11,7 +11,7 @@ test('members keep their epochs; nothing is written', () => {
   const fixture = new ShardFixture([ORDERS])
   const members = new Map([['a', fixture.join('a', ['orders'])]])
   members.set('b', fixture.join('b', ['orders']))
-  fixture.settle(members)
+  fixture.heartbeatUntilStable(members)
   assert.deepEqual(fixture.failOver(), [])
   for (const [id, { memberEpoch }] of members) assert.equal(fixture.stay(id, memberEpoch).memberEpoch, memberEpoch)
 })
@@ -21,8 +21,8 @@ test('members get their whole session timeout again', () => {
   fixture.join('a', ['orders'])
   fixture.nowMs += 44_000
   fixture.failOver()
-  assert.deepEqual(fixture.pass(44_999), [])
-  assert.equal(fixture.pass(1).length, 1)
+  assert.deepEqual(fixture.advanceTime(44_999), [])
+  assert.equal(fixture.advanceTime(1).length, 1)
 })
 
 test('a revocation in progress continues, and its timeout restarts', () => {
@@ -100,9 +100,9 @@ test('replaying the log, its checkpoint, or either twice yields the same state',
 test('a member that was removed stays removed', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
-  fixture.pass(45_000)
+  fixture.advanceTime(45_000)
   fixture.failOver()
-  refused(fixture.beat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.heartbeat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
 })
 
 test('a follower handles no requests, and a leader does not apply the log', () => {

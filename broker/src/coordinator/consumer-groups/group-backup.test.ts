@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { finishedEarly } from '../queues/stored-job.ts'
 import type { GroupStateEntry, QueueState } from './group-backup.ts'
 import { GroupShard } from './group-shard.ts'
-import { at, ok, refused, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, at, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
 
 const JOBS = topic('jobs', 1, 4)
 
@@ -70,9 +70,13 @@ test('after any prefix of an import, no open job counts as done', () => {
 test('queue progress is refused for a consumer group, and for a partition that does not exist', () => {
   const { shard } = new ShardFixture([JOBS])
   ok(shard.offsets.commit('readers', null, [at(1, 0, 5)], 0))
-  refused(shard.backup.import('readers', progress(1), 0), 'INCONSISTENT_GROUP_PROTOCOL', /readers/)
-  refused(shard.backup.import('workers', { ...progress(1), partition: 4 }, 0), 'UNKNOWN_TOPIC_OR_PARTITION', /4/)
-  refused(shard.backup.import('workers', { ...progress(1), topicId: topicId(9) }, 0), 'UNKNOWN_TOPIC_ID', /no topic/)
+  assertRejected(shard.backup.import('readers', progress(1), 0), 'INCONSISTENT_GROUP_PROTOCOL', /readers/)
+  assertRejected(shard.backup.import('workers', { ...progress(1), partition: 4 }, 0), 'UNKNOWN_TOPIC_OR_PARTITION', /4/)
+  assertRejected(
+    shard.backup.import('workers', { ...progress(1), topicId: topicId(9) }, 0),
+    'UNKNOWN_TOPIC_ID',
+    /no topic/,
+  )
   assert.deepEqual(shard.groupIds(), ['readers'])
 })
 

@@ -56,8 +56,8 @@ export interface ControlsState {
 }
 
 /**
- * The state that can be imported. It includes only offsets that a regular commit would reject: negative offsets, and
- * offsets of the group with the empty id.
+ * The state that can be imported. An offset is imported this way only if a regular commit would reject it: a negative
+ * offset, or an offset of the group with the empty id.
  */
 export type ImportedState = ProtocolState | SettingsState | OffsetState | QueueState | ControlsState
 
@@ -165,14 +165,14 @@ function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | 
   }
 }
 
-/** The position of an entry in an export. Keys sort by group first. */
+/** Returns the key that orders an entry in an export. Keys sort by group first. */
 export function keyOf({ groupId, state }: GroupStateEntry): string {
   const topicId = 'topicId' in state ? state.topicId : ''
   const partition = 'partition' in state ? `/${state.partition}` : ''
   return `${groupKey(groupId)}\0${state.kind}/${topicId}${partition}`
 }
 
-/** Escapes the separator of keys, and preserves the order of ids. */
+/** Escapes the key separator (NUL) in a group id, in a way that preserves the sort order of ids. */
 function groupKey(groupId: string): string {
   return groupId.replaceAll('\x01', '\x01\x02').replaceAll('\0', '\x01\x01')
 }
@@ -232,7 +232,10 @@ function importSettings(pending: PendingRecords, { settings }: SettingsState): S
   return null
 }
 
-/** Progress only moves forward. A group at or beyond the saved end was already restored, or has advanced since. */
+/**
+ * Imports a group's progress in one queue partition. Does nothing if the group is at or beyond the saved end offset,
+ * because it was then already restored, or has advanced since.
+ */
 function importQueue(pending: PendingRecords, state: QueueState): StratalogError | null {
   const { group, context } = pending
   const { topicId, partition, endOffset, openJobs } = state

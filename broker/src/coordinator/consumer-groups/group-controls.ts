@@ -34,7 +34,11 @@ export function hasControls({ isPaused, rateLimit, bindings }: GroupControls): b
 export function sameControls(left: GroupControls, right: GroupControls): boolean {
   const isSameRate =
     left.rateLimit?.max === right.rateLimit?.max && left.rateLimit?.periodMs === right.rateLimit?.periodMs
-  return left.isPaused === right.isPaused && isSameRate && textOf(left.bindings) === textOf(right.bindings)
+  return (
+    left.isPaused === right.isPaused &&
+    isSameRate &&
+    serializeBindings(left.bindings) === serializeBindings(right.bindings)
+  )
 }
 
 export function bindingBytes(bindings: readonly Binding[]): number {
@@ -46,7 +50,7 @@ export function bindingBytes(bindings: readonly Binding[]): number {
   return bytes
 }
 
-function textOf(bindings: readonly Binding[]): string {
+function serializeBindings(bindings: readonly Binding[]): string {
   return JSON.stringify(
     bindings.map(({ keyPattern, headers }) => [
       keyPattern,

@@ -40,7 +40,7 @@ export function checkGroupId(groupId: string): StratalogError | null {
   return checkId('group_id', groupId, 'INVALID_GROUP_ID')
 }
 
-/** Also accepts the empty id, under which Kafka clients may commit offsets without joining. */
+/** Like {@link checkGroupId}, but accepts the empty id, under which Kafka clients may commit without joining. */
 export function checkOptionalGroupId(groupId: string): StratalogError | null {
   return checkText('group_id', groupId, 'INVALID_GROUP_ID')
 }
@@ -149,7 +149,7 @@ function checkId(field: string, id: string, code: ErrorName): StratalogError | n
   return id === '' ? outOfRange(field, 0, 1, ID_BYTES_MAX, code, 'bytes') : checkText(field, id, code)
 }
 
-/** Rejects lone surrogates, because UTF-8 encoding would make different ids equal. */
+/** Checks the size of a string. Also rejects lone surrogates, because UTF-8 encoding would make different ids equal. */
 function checkText(field: string, text: string, code: ErrorName = 'INVALID_REQUEST'): StratalogError | null {
   const bytes = Buffer.byteLength(text)
   if (bytes > ID_BYTES_MAX) return overLimit(field, bytes, ID_BYTES_MAX, code, 'bytes')

@@ -30,7 +30,7 @@ export interface GroupPosition {
   readonly stalls: readonly MemberStall[]
 }
 
-/** Null for queue groups and for groups that read no topics. */
+/** Returns a group's progress; null for a queue group, and for a classic group whose members are not consumers. */
 export function positionOf(group: Group): GroupPosition | null {
   const { groupId, state, memberCount, classic, value } = group
   if (group.queues.size > 0) return null

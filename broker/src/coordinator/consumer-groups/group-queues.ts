@@ -51,13 +51,13 @@ export class GroupQueues {
     return this.#controls.get(topicId) ?? NO_CONTROLS
   }
 
-  /** Null if nothing is stored for the partition. */
+  /** Returns the group's progress in a partition; null if nothing is stored for it. */
   get(topicId: string, partition: number): QueueProgress | null {
     const found = this.#partitions.get(topicId, partition)
     return found === undefined ? null : { endOffset: found.endOffset, pages: found.pages }
   }
 
-  /** Null if the group has not started on the partition. */
+  /** Returns the offset of the first unfinished job; null if the group has not started on the partition. */
   firstOpenOffset(topicId: string, partition: number): number | null {
     const progress = this.get(topicId, partition)
     if (progress === null || progress.endOffset === null) return null
@@ -72,8 +72,8 @@ export class GroupQueues {
   }
 
   #applyControls({ topicId, value }: ControlsRecord): void {
-    const former = this.#controls.get(topicId) ?? null
-    this.#stateBytes += bytesOf.controls(this.#groupId, value) - bytesOf.controls(this.#groupId, former)
+    const previous = this.#controls.get(topicId) ?? null
+    this.#stateBytes += bytesOf.controls(this.#groupId, value) - bytesOf.controls(this.#groupId, previous)
     if (value === null) this.#controls.delete(topicId)
     else this.#controls.set(topicId, value)
   }
@@ -109,7 +109,7 @@ export class GroupQueues {
     }
   }
 
-  /** The records that remove the group's controls and then its progress in a topic; null = all topics. */
+  /** Returns the records that remove the group's controls and then its progress in a topic, or in all if it is null. */
   removals(topicId: string | null): (QueueRecord | ControlsRecord)[] {
     return [...this.#controlsRecords(), ...this.#progressRecords()]
       .filter((record) => topicId === null || record.topicId === topicId)

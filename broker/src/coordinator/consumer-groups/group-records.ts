@@ -39,7 +39,7 @@ export interface MemberValue {
   readonly topicPattern: string | null
   readonly rebalanceTimeoutMs: number
   readonly sessionTimeoutMs: number
-  /** The assignor that the member asks for; null = the broker's default. */
+  /** The assignor that the member requests; null = the broker's default. */
   readonly assignor: string | null
   /** Set for a member that joined with the classic protocol. */
   readonly classic?: ClassicMembership
@@ -144,7 +144,7 @@ export interface OpenJob {
 }
 
 /** A committed offset before and after its owner stopped sending heartbeats. */
-export interface Interrupted {
+export interface InterruptedOffset {
   readonly topicId: string
   readonly partition: number
   readonly before: OffsetValue
@@ -176,13 +176,16 @@ export type GroupRecord =
       readonly value: OffsetValue | null
     }
   | StagedRecord
-  /** Null for a group that has no settings of its own. */
+  /** A null value means that the group has no settings of its own. */
   | { readonly type: 'group-settings'; readonly groupId: string; readonly value: SettingsValue | null }
   | QueueRecord
   | ControlsRecord
   | DelayedRecord
 
-/** Null for a group that is not paused and has neither a rate limit nor bindings on the queue. Feature level 3. */
+/**
+ * A group's controls on one queue. The value is null if the group is not paused and has neither a rate limit nor
+ * bindings. Requires feature level 3.
+ */
 export interface ControlsRecord {
   readonly type: 'queue-controls'
   readonly groupId: string
@@ -192,7 +195,8 @@ export interface ControlsRecord {
 }
 
 /**
- * The value is null when the transaction has ended. If it committed, earlier records hold its offsets and job outcomes.
+ * What one open transaction has staged in a group. The value is null when the transaction has ended. If it committed,
+ * earlier records hold its offsets and job outcomes.
  */
 export interface StagedRecord {
   readonly type: 'staged-offsets'
@@ -204,7 +208,7 @@ export interface StagedRecord {
 
 /** Records of delayed jobs. They are not kept in memory, because there may be millions. See GroupRecordStore. */
 export type DelayedRecord =
-  /** The value is null when the job was enqueued, cancelled or rescheduled. */
+  /** One delayed job. The value is null when the job was enqueued, cancelled or rescheduled. */
   | {
       readonly type: 'delayed-job'
       readonly groupId: string
@@ -215,7 +219,7 @@ export type DelayedRecord =
       readonly sequence?: number
       readonly value: DelayedJob | null
     }
-  /** The value is null when the dispatch is complete. A group has one dispatch at a time. */
+  /** The due jobs that are being enqueued; the value is null when that is complete. A group has one at a time. */
   | { readonly type: 'job-dispatch'; readonly groupId: string; readonly value: JobDispatch | null }
 
 export interface DelayedJob {
@@ -225,7 +229,7 @@ export interface DelayedJob {
   readonly cron: string
   /** The time zone of {@link cron}; empty = UTC. */
   readonly timeZone: string
-  /** See priorities.ts. */
+  /** The job's priority; see priorities.ts. */
   readonly priority: number
   /** Whether its id is kept for deduplication after it is enqueued. */
   readonly keepsId: boolean

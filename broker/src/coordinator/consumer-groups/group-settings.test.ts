@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CONFIG, ok, refused, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
+import { assertRejected, CONFIG, ok, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
 
 const SETTINGS = { 'consumer.session.timeout.ms': '60000', 'consumer.heartbeat.interval.ms': '7000' }
 
@@ -22,20 +22,20 @@ test("members get the group's heartbeat interval, and its session timeout unless
   const fixture = configured()
   assert.equal(fixture.join('default', []).heartbeatIntervalMs, 7000)
   assert.equal(fixture.join('own', [], { sessionTimeoutMs: 9000 }).heartbeatIntervalMs, 3000)
-  fixture.pass(59_999)
+  fixture.advanceTime(59_999)
   assert.deepEqual(memberIds(fixture), ['default'])
-  fixture.pass(1)
+  fixture.advanceTime(1)
   assert.deepEqual(memberIds(fixture), [])
 })
 
 test('a changed session timeout applies to a Kafka member from its next heartbeat, without a new epoch', () => {
   const fixture = configured()
-  const { memberEpoch } = ok(fixture.beat('a', { subscription: subscribe([]), isKafka: true })).response
+  const { memberEpoch } = ok(fixture.heartbeat('a', { subscription: subscribe([]), isKafka: true })).response
   configure(fixture, { 'consumer.session.timeout.ms': '30000' })
-  assert.equal(ok(fixture.beat('a', { memberEpoch, isKafka: true })).response.memberEpoch, memberEpoch)
-  fixture.pass(29_999)
+  assert.equal(ok(fixture.heartbeat('a', { memberEpoch, isKafka: true })).response.memberEpoch, memberEpoch)
+  fixture.advanceTime(29_999)
   assert.deepEqual(memberIds(fixture), ['a'])
-  fixture.pass(1)
+  fixture.advanceTime(1)
   assert.deepEqual(memberIds(fixture), [])
 })
 
@@ -44,9 +44,9 @@ test('settings outlive the expiry of their group and its deletion by a Kafka cli
   const { shard } = fixture
   fixture.join('a', [])
   fixture.leave('a')
-  fixture.pass(CONFIG.offsetsRetentionMs)
+  fixture.advanceTime(CONFIG.offsetsRetentionMs)
   assert.deepEqual([fixture.state, shard.queues.settings('g')], ['gone', SETTINGS])
-  refused(shard.deleteGroup('g', fixture.nowMs, true), 'GROUP_ID_NOT_FOUND')
+  assertRejected(shard.deleteGroup('g', fixture.nowMs, true), 'GROUP_ID_NOT_FOUND')
   fixture.join('a', [])
   fixture.leave('a')
   ok(shard.deleteGroup('g', fixture.nowMs, true))

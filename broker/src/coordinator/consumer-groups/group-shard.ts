@@ -3,7 +3,7 @@
  *
  * On a follower, only committed records are applied. The leader validates each request, applies its records
  * immediately, and returns them with the response, which is sent once they commit. If the commit fails or leadership is
- * lost, the owner discards the shard and rebuilds it from the committed log.
+ * lost, the caller discards the shard and rebuilds it from the committed log.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -135,7 +135,7 @@ export class GroupShard {
   heartbeat(request: HeartbeatRequest, nowMs: number, arrivedMs: number = nowMs): Result<HeartbeatResponse> {
     const { groupId, memberId, memberEpoch } = request
     if (!Number.isInteger(memberEpoch) || memberEpoch < TEMPORARY_LEAVE_EPOCH) return invalidEpoch(memberEpoch)
-    const group = this.#table.findOrCreate(groupId)
+    const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const error =
       (group.isGone ? checkMemberIds(request) : null) ??
@@ -213,15 +213,15 @@ export class GroupShard {
     const { context } = this.#table
     const before = context.topics
     // Recompute the delta if this shard missed a catalog version, such as one from before it became the leader.
-    const step = delta.before === before ? delta : topicsDelta(before, delta.after)
-    const { after, changed, deleted } = step
+    const effectiveDelta = delta.before === before ? delta : topicsDelta(before, delta.after)
+    const { after, changed, deleted } = effectiveDelta
     this.#table.context = { ...context, topics: after }
-    context.patterns.topicsChanged(step)
+    context.patterns.topicsChanged(effectiveDelta)
     return this.#changeAll(nowMs, (pending) => {
       const { group } = pending
       for (const { topicId } of deleted) dropTopic(pending, topicId)
       const isAffected =
-        group.isRetargetDue ||
+        group.needsTargetUpdate ||
         changed.some(({ name }) => isSubscribed(group.members.values(), name, context.patterns)) ||
         deleted.some(({ topicId }) => hasTarget(group, topicId))
       if (isAffected) assignPartitions(pending, false)
@@ -289,14 +289,14 @@ export class GroupShard {
   /**
    * The first unfinished job of each group on a topic, by partition; null where the group has not started. Leader only.
    */
-  queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
+  firstOpenOffsets(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return [...this.#table.groups.values()].flatMap(({ queues }) => {
       if (!queues.hasTopic(topicId)) return []
       return [Array.from({ length: partitionCount }, (_, partition) => queues.firstOpenOffset(topicId, partition))]
     })
   }
 
-  /** For tests. */
+  /** Throws InvariantError if the state is malformed. For tests. */
   checkInvariants(): void {
     this.#table.checkInvariants()
   }

@@ -41,7 +41,7 @@ export class GroupTable {
   }
 
   /** Groups for which transactions have staged offsets. */
-  get staging(): ReadonlySet<Group> {
+  get groupsWithStagedOffsets(): ReadonlySet<Group> {
     return this.#groupsWithStagedOffsets
   }
 
@@ -53,13 +53,13 @@ export class GroupTable {
     this.#updateIndexes(group, before)
   }
 
-  /** Errors: INVALID_GROUP_ID, GROUP_ID_NOT_FOUND. */
+  /** Returns an existing group. Errors: INVALID_GROUP_ID, GROUP_ID_NOT_FOUND. */
   find(groupId: string): Group | StratalogError {
     return this.#groups.get(groupId) ?? checkOptionalGroupId(groupId) ?? groupNotFound(groupId)
   }
 
-  /** Like {@link getOrCreate}. Additional error: INCONSISTENT_GROUP_PROTOCOL for a queue group. */
-  findOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
+  /** Like {@link getOrCreate}, but returns INCONSISTENT_GROUP_PROTOCOL for a queue group. */
+  getOrCreateConsumerGroup(groupId: string, allowsEmptyId = false): Group | StratalogError {
     const group = this.getOrCreate(groupId, allowsEmptyId)
     return group instanceof StratalogError ? group : (checkNotQueueGroup(group) ?? group)
   }
@@ -98,9 +98,9 @@ export class GroupTable {
       return response
     }
     const { records, classicResponses, group } = pending
-    // A group kept by `retainGroup` can be added or removed without any record.
-    const isUnchanged = group.retainedUntilMs === null && group.isGone !== this.#groups.has(group.groupId)
-    if (records.length === 0 && classicResponses.length === 0 && group.classic === null && isUnchanged) {
+    // `retainGroup` can make a group enter or leave the table without any record, so check that the table is current.
+    const isTableCurrent = group.retainedUntilMs === null && group.isGone !== this.#groups.has(group.groupId)
+    if (records.length === 0 && classicResponses.length === 0 && group.classic === null && isTableCurrent) {
       return { records: [], response, wakes: [], events: [] }
     }
     return { ...this.#completeChange(pending, callerId), response }
@@ -116,9 +116,9 @@ export class GroupTable {
     for (const group of [...groups]) {
       const pending = new PendingRecords(group, context, nowMs)
       change(pending)
-      const concluded = this.#completeChange(pending, null)
+      const groupChange = this.#completeChange(pending, null)
       if (pending.records.length > 0 || pending.events.length > 0 || pending.classicResponses.length > 0)
-        changes.push(concluded)
+        changes.push(groupChange)
     }
     return changes
   }
@@ -157,11 +157,11 @@ export class GroupTable {
       else if (record.memberId !== callerId) wakes.push(record.memberId)
     }
     if (group.takeChangedFlag()) {
-      for (const member of group.unsettled) {
+      for (const member of group.reconcilingMembers) {
         if (member.memberId !== callerId && hasChangeFor(group, member)) wakes.push(member.memberId)
       }
     }
-    return { groupId: group.groupId, records, wakes, events, classicResponses: classicResponses }
+    return { groupId: group.groupId, records, wakes, events, classicResponses }
   }
 
   #updateIndexes(group: Group, bytesBefore: number): void {

@@ -45,7 +45,7 @@ export interface Outcome<Response> {
   readonly classicResponses?: readonly ClassicResponse[]
 }
 
-/** An error means that nothing changed. */
+/** The outcome of a request, or an error, which means that nothing changed. */
 export type Result<Response> = Outcome<Response> | StratalogError
 
 /** The effect of a deadline or topic change on one group. */
@@ -131,7 +131,7 @@ export interface OffsetCommit extends Omit<OffsetValue, 'committedAtMs'> {
   readonly partition: number
 }
 
-/** Offset, leader epoch and time are -1 when nothing is committed. */
+/** A partition's committed offset in a response. Offset, leader epoch and time are -1 when nothing is committed. */
 export interface CommittedOffset extends OffsetValue {
   readonly topicId: string
   readonly partition: number
@@ -151,7 +151,7 @@ export interface StagedListing extends TransactionId {
   readonly isAbandoned: boolean
 }
 
-/** Excludes Kafka's ASSIGNING state, because targets are computed immediately. */
+/** The state of a group. Kafka's ASSIGNING state does not exist here, because targets are computed immediately. */
 export type GroupStateName = 'empty' | 'reconciling' | 'stable'
 
 export interface GroupSummary {

@@ -7,9 +7,16 @@
  */
 import { invariant } from '@stratalog/proto'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
-import { checkAssignment, EMPTY_ASSIGNMENT, hasPartition, hasSome } from './assignment.ts'
+import { checkAssignment, EMPTY_ASSIGNMENT, hasMatchingPartition, hasPartition } from './assignment.ts'
 import { GroupQueues } from './group-queues.ts'
-import type { CurrentValue, GroupRecord, GroupValue, Interrupted, MemberValue, OffsetValue } from './group-records.ts'
+import type {
+  CurrentValue,
+  GroupRecord,
+  GroupValue,
+  InterruptedOffset,
+  MemberValue,
+  OffsetValue,
+} from './group-records.ts'
 import type { GroupStateName } from './group-types.ts'
 import { Member, sameNames } from './member.ts'
 import { PartitionMap } from './partition-map.ts'
@@ -31,12 +38,12 @@ export class Group {
   /** Offsets that transactions have staged; null while there are none. */
   staged: StagedOffsets | null = null
   /**
-   * Not durable. The offsets that were marked as possibly poisoned (interruptions.ts) when a member was removed for
-   * missing heartbeats, by member id. The marks are withdrawn if the member rejoins.
+   * Not durable. By member id, the offsets that were marked as possible poison records (interruptions.ts) when that
+   * member was removed for missing heartbeats. The marks are withdrawn if the member rejoins.
    */
-  readonly interruptionsByMember: Map<string, readonly Interrupted[]> = new Map()
+  readonly interruptionsByMember: Map<string, readonly InterruptedOffset[]> = new Map()
   /** Members that have partitions to take or to release. */
-  readonly unsettled: Set<Member> = new Set()
+  readonly reconcilingMembers: Set<Member> = new Set()
   /** The member that may be reading each partition; null while another broker leads. */
   owners: PartitionMap<Member> | null = null
   /** Leader only. Set if the group uses client-side assignment, in which case `members` is empty. */
@@ -45,7 +52,7 @@ export class Group {
    * Not durable. Whether the targets still need recomputing. That is postponed while this broker's topic catalog is
    * older than the catalog that the current targets were computed from.
    */
-  isRetargetDue = false
+  needsTargetUpdate = false
   /** Not durable. A lower bound on the next offset expiry. */
   expiryDeadlineMs: number = Number.POSITIVE_INFINITY
 
@@ -113,10 +120,10 @@ export class Group {
   get state(): GroupStateName {
     if (this.classic !== null) return this.classic.summaryState
     if (this.members.size === 0) return 'empty'
-    return this.unsettled.size === 0 ? 'stable' : 'reconciling'
+    return this.reconcilingMembers.size === 0 ? 'stable' : 'reconciling'
   }
 
-  /** See {@link DeadlineQueue}. */
+  /** The group's earliest deadline; see {@link DeadlineQueue}. */
   get deadlineMs(): number {
     const never = Number.POSITIVE_INFINITY
     return Math.min(this.expiryDeadlineMs, this.classic?.deadlineMs ?? never, this.retainedUntilMs ?? never)
@@ -136,12 +143,12 @@ export class Group {
   becomeLeader(nowMs: number): void {
     this.owners = new PartitionMap()
     const { classic } = this.value
-    // Classic state next to server-assigned members means that a conversion's final record was lost. Ignore it.
+    // Ignore classic state if there are also server-assigned members: the final record of a conversion was lost.
     this.classic = classic === undefined || this.members.size > 0 ? null : ClassicGroup.of(classic, nowMs)
     for (const member of this.members.values()) this.#addOwner(this.owners, member)
   }
 
-  /** Whether unsettled members may have partitions to take or release. Clears the flag. */
+  /** Whether a partition was released or a target changed since the last call. Clears the flag. */
   takeChangedFlag(): boolean {
     const hadChanged = this.#hasChanged
     this.#hasChanged = false
@@ -211,7 +218,10 @@ export class Group {
         current.previousEpoch < current.memberEpoch || current.memberEpoch === 0,
         'a member epoch has decreased',
       )
-      invariant(this.unsettled.has(member) !== member.isSettled(), () => `unsettled is wrong for ${memberId}`)
+      invariant(
+        this.reconcilingMembers.has(member) !== member.isReconciled(),
+        () => `unsettled is wrong for ${memberId}`,
+      )
       for (const set of [target, current.assigned, current.revoking]) checkAssignment(set)
       this.#addOwner(owners, member)
     }
@@ -262,7 +272,7 @@ export class Group {
     this.#stateBytes += bytesOf.target(this.groupId, memberId, target)
     this.#stateBytes -= bytesOf.target(this.groupId, memberId, member.target)
     member.target = target
-    this.#updateUnsettled(member)
+    this.#updateReconcilingMembers(member)
     this.#hasChanged = true
   }
 
@@ -271,18 +281,18 @@ export class Group {
     if (member === undefined || value === null) return
     this.#stateBytes += bytesOf.current(this.groupId, memberId, value)
     this.#stateBytes -= bytesOf.current(this.groupId, memberId, member.current)
-    const former = member.current
+    const previous = member.current
     this.#removeOwner(member)
     member.current = value
     if (this.owners !== null) this.#addOwner(this.owners, member)
-    if (releases(former, value)) this.#hasChanged = true
+    if (releasesAnyPartition(previous, value)) this.#hasChanged = true
     this.#epoch = Math.max(this.#epoch, value.memberEpoch)
-    this.#updateUnsettled(member)
+    this.#updateReconcilingMembers(member)
   }
 
   #putOffset(topicId: string, partition: number, value: OffsetValue | null): void {
-    const former = this.offsets.get(topicId, partition) ?? null
-    this.#stateBytes += bytesOf.offset(this.groupId, value) - bytesOf.offset(this.groupId, former)
+    const previous = this.offsets.get(topicId, partition) ?? null
+    this.#stateBytes += bytesOf.offset(this.groupId, value) - bytesOf.offset(this.groupId, previous)
     if (value === null) this.offsets.delete(topicId, partition)
     else this.offsets.set(topicId, partition, value)
   }
@@ -302,7 +312,7 @@ export class Group {
     this.#removeOwner(member)
     this.#hasChanged = true
     this.#forgetInstance(member)
-    this.unsettled.delete(member)
+    this.reconcilingMembers.delete(member)
     this.members.delete(memberId)
   }
 
@@ -311,9 +321,9 @@ export class Group {
     if (instanceId !== null && this.instances.get(instanceId) === memberId) this.instances.delete(instanceId)
   }
 
-  #updateUnsettled(member: Member): void {
-    if (member.isSettled()) this.unsettled.delete(member)
-    else this.unsettled.add(member)
+  #updateReconcilingMembers(member: Member): void {
+    if (member.isReconciled()) this.reconcilingMembers.delete(member)
+    else this.reconcilingMembers.add(member)
   }
 
   #addOwner(owners: PartitionMap<Member>, member: Member): void {
@@ -354,8 +364,8 @@ function* ownedPartitions({ assigned, revoking }: CurrentValue): Generator<reado
 }
 
 /** Whether the change frees any partition of the member. A revoked partition is free only once it is released. */
-function releases({ assigned, revoking }: CurrentValue, after: CurrentValue): boolean {
+function releasesAnyPartition({ assigned, revoking }: CurrentValue, after: CurrentValue): boolean {
   const isGone = (topicId: string, partition: number): boolean =>
     !hasPartition(after.assigned, topicId, partition) && !hasPartition(after.revoking, topicId, partition)
-  return hasSome(assigned, isGone) || hasSome(revoking, isGone)
+  return hasMatchingPartition(assigned, isGone) || hasMatchingPartition(revoking, isGone)
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Interruption } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
-import { at, ok, parts, refused, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
+import { assertRejected, at, ok, parts, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 const SESSION_MS = 45_000
@@ -25,10 +25,10 @@ function begin(fixture: ShardFixture, memberId: string): { memberId: string; mem
 test('repeated session timeouts count as one interruption until the records are processed', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
-  fixture.pass(SESSION_MS)
+  fixture.advanceTime(SESSION_MS)
   assert.deepEqual(interruptions(fixture), [ONCE, ONCE])
   fixture.join('b', ['orders'])
-  fixture.pass(SESSION_MS)
+  fixture.advanceTime(SESSION_MS)
   assert.deepEqual(interruptions(fixture), [ONCE, ONCE])
   fixture.failOver()
   assert.deepEqual(interruptions(fixture), [ONCE, ONCE])
@@ -37,14 +37,14 @@ test('repeated session timeouts count as one interruption until the records are 
 test('each session timeout counts for the records that the member reported as in progress', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
-  fixture.pass(SESSION_MS)
+  fixture.advanceTime(SESSION_MS)
   for (const count of [1, 2, 3]) {
     const memberId = `b${count}`
     const { memberEpoch } = fixture.join(memberId, ['orders'])
     const interruption = { count, endOffset: 11, underWay: true }
     ok(fixture.commit({ memberId, memberEpoch }, at(1, 0, 10, { interruption })))
     assert.deepEqual(interruptions(fixture), [interruption, ONCE])
-    fixture.pass(SESSION_MS)
+    fixture.advanceTime(SESSION_MS)
     assert.deepEqual(interruptions(fixture), [{ count: count + 1, endOffset: 11, underWay: false }, ONCE])
   }
 })
@@ -55,7 +55,7 @@ test('a clean leave is no interruption, and a commit without one clears it', () 
   fixture.leave('a')
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
   begin(fixture, 'b')
-  fixture.pass(SESSION_MS)
+  fixture.advanceTime(SESSION_MS)
   const { memberEpoch } = fixture.join('c', ['orders'])
   ok(fixture.commit({ memberId: 'c', memberEpoch }, at(1, 0, 11)))
   assert.deepEqual(interruptions(fixture), [undefined, ONCE])
@@ -64,7 +64,7 @@ test('a clean leave is no interruption, and a commit without one clears it', () 
 test('the interruptions of a member that rejoins are withdrawn', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
-  fixture.pass(SESSION_MS)
+  fixture.advanceTime(SESSION_MS)
   const { memberEpoch } = fixture.join('b', ['orders'])
   ok(fixture.commit({ memberId: 'b', memberEpoch }, at(1, 1, 21, { interruption: ONCE })))
   fixture.join('a', ['orders'])
@@ -88,8 +88,8 @@ test('a static member that left temporarily and never returned was not interrupt
   const { memberEpoch } = fixture.join('a', ['orders'], {}, 'one')
   ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 10)))
   fixture.leave('a', -2)
-  fixture.pass(SESSION_MS)
-  refused(fixture.beat('a', { memberEpoch }), 'UNKNOWN_MEMBER_ID')
+  fixture.advanceTime(SESSION_MS)
+  assertRejected(fixture.heartbeat('a', { memberEpoch }), 'UNKNOWN_MEMBER_ID')
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
 })
 
@@ -131,9 +131,9 @@ test('no interruption is written below its feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: () => false })
   fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  const { memberEpoch } = ok(fixture.beat('a', { subscription: subscribe(['orders']) })).response
+  const { memberEpoch } = ok(fixture.heartbeat('a', { subscription: subscribe(['orders']) })).response
   ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 10, { interruption: { ...ONCE, underWay: true } })))
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
-  fixture.pass(SESSION_MS)
+  fixture.advanceTime(SESSION_MS)
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
 })

@@ -4,7 +4,7 @@
  * that crash the process" in docs/error-handling.md.
  */
 
-import type { Interrupted } from './group-records.ts'
+import type { InterruptedOffset } from './group-records.ts'
 import type { Member } from './member.ts'
 import type { PendingRecords } from './pending-records.ts'
 
@@ -18,9 +18,9 @@ const COUNT_MAX = 2 ** 32 - 1
  *
  * @returns the offsets before and after, for {@link withdrawInterruptions}.
  */
-export function recordInterruptions(pending: PendingRecords, { current }: Member): Interrupted[] {
+export function recordInterruptions(pending: PendingRecords, { current }: Member): InterruptedOffset[] {
   const { offsets } = pending.group
-  const interrupted: Interrupted[] = []
+  const interrupted: InterruptedOffset[] = []
   for (const partitions of [current.assigned, current.revoking]) {
     for (const [topicId, list] of partitions) {
       for (const partition of list) {
@@ -37,7 +37,7 @@ export function recordInterruptions(pending: PendingRecords, { current }: Member
 }
 
 /** Withdraws the interruptions of a member that has rejoined, which shows that no record crashed it. */
-export function withdrawInterruptions(pending: PendingRecords, interrupted: readonly Interrupted[]): void {
+export function withdrawInterruptions(pending: PendingRecords, interrupted: readonly InterruptedOffset[]): void {
   const { offsets } = pending.group
   for (const { topicId, partition, before, after } of interrupted) {
     if (offsets.get(topicId, partition) !== after) continue

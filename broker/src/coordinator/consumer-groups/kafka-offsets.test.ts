@@ -6,7 +6,7 @@ import type { GroupRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
 import type { OffsetCommit } from './group-types.ts'
 import { decodeRecord, encodeRecord } from './record-codec.ts'
-import { at, CONFIG, ok, parts, refused, ShardFixture, topic } from './test/shard-fixture.ts'
+import { assertRejected, at, CONFIG, ok, parts, ShardFixture, topic } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 const TRANSACTION = { producerId: 7, producerEpoch: 0 }
@@ -57,9 +57,9 @@ test('below feature level 3 a negative offset deletes the committed one, and unu
   assert.deepEqual([records.map(({ value }) => value), response[0]?.error], [[null], null])
   assert.deepEqual(fetched(fixture), [[6, 1]])
   const staged = ok(fixture.shard.classic.commit('g', null, [at(1, 0, -2)], fixture.nowMs, TRANSACTION))
-  refused(staged.response[0]?.error, 'INVALID_REQUEST', /feature level 3/)
+  assertRejected(staged.response[0]?.error, 'INVALID_REQUEST', /feature level 3/)
   for (const groupId of ['', 'g'.repeat(256), 'a\nb']) {
-    refused(commit(fixture, groupId, at(1, 0, 1)), 'INVALID_GROUP_ID', /feature level 3/)
+    assertRejected(commit(fixture, groupId, at(1, 0, 1)), 'INVALID_GROUP_ID', /feature level 3/)
   }
 })
 
@@ -124,11 +124,11 @@ test('a negative epoch may commit with any member id, but only while the group h
     const identity = { memberId: 'generated', instanceId: 'static', generation }
     return fixture.shard.classic.commit('g', identity, [at(1, 0, 1)], fixture.nowMs)
   }
-  refused(commitAs(0), 'GROUP_ID_NOT_FOUND')
+  assertRejected(commitAs(0), 'GROUP_ID_NOT_FOUND')
   ok(commitAs(-1))
-  refused(commitAs(0), 'UNKNOWN_MEMBER_ID')
+  assertRejected(commitAs(0), 'UNKNOWN_MEMBER_ID')
   fixture.join('a', ['orders'])
-  refused(commitAs(-1), 'UNKNOWN_MEMBER_ID')
+  assertRejected(commitAs(-1), 'UNKNOWN_MEMBER_ID')
   fixture.leave('a')
   ok(commitAs(-1))
 })
@@ -138,9 +138,9 @@ test('a group without offsets exists for ten minutes, or until it is deleted', (
   const { shard } = fixture
   ok(commit(fixture, 'g', at(1, 0, 1)))
   ok(shard.offsets.delete('g', parts(1, 0), fixture.nowMs, true))
-  fixture.pass(599_999)
+  fixture.advanceTime(599_999)
   assert.equal(fixture.state, 'empty')
-  fixture.pass(1)
+  fixture.advanceTime(1)
   assert.equal(shard.groupCount, 0)
   ok(commit(fixture, 'g', at(1, 0, 1)))
   ok(shard.offsets.delete('g', parts(1, 0), fixture.nowMs, true))
@@ -152,15 +152,15 @@ test('a group without offsets exists for ten minutes, or until it is deleted', (
 test('a commit whose partitions are all refused creates no group', () => {
   const fixture = atLevel(3)
   const { response } = ok(commit(fixture, 'g', at(1, 0, 1, { metadata: 'x'.repeat(4097) })))
-  refused(response[0]?.error, 'OFFSET_METADATA_TOO_LARGE')
-  refused(fixture.shard.classic.describe('g'), 'GROUP_ID_NOT_FOUND')
+  assertRejected(response[0]?.error, 'OFFSET_METADATA_TOO_LARGE')
+  assertRejected(fixture.shard.classic.describe('g'), 'GROUP_ID_NOT_FOUND')
   assert.equal(fixture.shard.groupCount, 0)
 })
 
 test('a long group id limits the offsets of a commit, because each record repeats it', () => {
   const fixture = atLevel(3)
   const commits = Array.from({ length: 2049 }, () => at(1, 0, 1))
-  refused(commit(fixture, 'g'.repeat(32_767), ...commits), 'INVALID_GROUP_ID', /2049 offsets; the limit is 2048/)
+  assertRejected(commit(fixture, 'g'.repeat(32_767), ...commits), 'INVALID_GROUP_ID', /2049 offsets; the limit is 2048/)
   ok(commit(fixture, 'g', ...commits))
 })
 

@@ -21,7 +21,10 @@ export function retainGroup({ group, nowMs }: PendingRecords): void {
   if (!group.isUsed) group.retainedUntilMs = nowMs + RETAINED_MS
 }
 
-/** See {@link setOffsets}. Offsets may be infinite, which is how the codec represents the limits of int64. */
+/**
+ * Commits a Kafka client's offsets; see {@link setOffsets}. They may be infinite, which is how the codec represents the
+ * limits of int64.
+ */
 export function setKafkaOffsets(
   pending: PendingRecords,
   commits: readonly OffsetCommit[],
@@ -30,7 +33,10 @@ export function setKafkaOffsets(
   return setOffsets(pending, commits.map(clamped), isMember, ({ metadata }) => checkMetadata(metadata))
 }
 
-/** See {@link stage}. The offsets may be lower than the committed ones, except below feature level 3. */
+/**
+ * Stages a Kafka client's offsets in a transaction; see {@link stage}. From feature level 3, they may be lower than the
+ * committed ones.
+ */
 export function stageKafkaOffsets(
   pending: PendingRecords,
   memberId: string,
@@ -45,7 +51,7 @@ export function stageKafkaOffsets(
   return stage(pending, null, memberId, transaction, commits.map(clamped), check, hasKafkaGroups)
 }
 
-/** See {@link fetch} and {@link fetchStable}. */
+/** Returns committed offsets as the Kafka client sent them; see {@link fetch} and {@link fetchStable}. */
 export function fetchKafkaOffsets(
   group: Group,
   partitions: Assignment | null,

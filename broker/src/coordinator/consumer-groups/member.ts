@@ -48,7 +48,7 @@ export class Member {
     this.lastHeartbeatMs = Math.max(this.lastHeartbeatMs, arrivedMs)
   }
 
-  /** Extends the deadlines by the time during which no heartbeat could be received. */
+  /** Extends the deadlines by `lostMs`, the time during which no heartbeat could be received. */
   extendDeadlines(lostMs: number, nowMs: number): void {
     this.recordHeartbeat(Math.min(nowMs, this.lastHeartbeatMs + lostMs))
     if (this.revokingSinceMs !== null) {
@@ -57,7 +57,7 @@ export class Member {
   }
 
   /** Whether it has no partitions to take or release. A member that has left temporarily has none to take. */
-  isSettled(): boolean {
+  isReconciled(): boolean {
     const { away, assigned, revoking } = this.current
     return away || (revoking.size === 0 && sameAssignment(assigned, this.target))
   }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EMPTY_ASSIGNMENT, partitionCount } from './assignment.ts'
 import type { HeartbeatResponse } from './group-types.ts'
-import { ok, parts, refused, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
+import { assertRejected, ok, parts, ShardFixture, subscribe, topic } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 
@@ -19,7 +19,7 @@ test('the first member receives all partitions in its join response', () => {
 test('a heartbeat that changes nothing has no records and no assignment', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
-  const outcome = ok(fixture.beat('a', { memberEpoch, owned: parts(1, 0, 1, 2, 3) }))
+  const outcome = ok(fixture.heartbeat('a', { memberEpoch, owned: parts(1, 0, 1, 2, 3) }))
   assert.deepEqual(outcome.records, [])
   assert.deepEqual(outcome.response, { memberEpoch, heartbeatIntervalMs: 3000, assignment: null, holdMs: 3000 })
 })
@@ -38,7 +38,7 @@ test('a partition moves when its owner has reported the release, and only then',
   fixture.stay('a', answer.memberEpoch, parts(1, 0, 1, 2, 3))
   assert.equal(fixture.stay('b', b.memberEpoch).assignment, null, 'knowing the epoch is not a release')
 
-  const outcome = ok(fixture.beat('a', { memberEpoch: answer.memberEpoch, owned: parts(1, 0, 1, 3) }))
+  const outcome = ok(fixture.heartbeat('a', { memberEpoch: answer.memberEpoch, owned: parts(1, 0, 1, 3) }))
   assert.deepEqual(outcome.wakes, ['b'], 'the member that waits for the partition is named')
   const first = fixture.stay('b', b.memberEpoch)
   assert.deepEqual(first.assignment, parts(1, 2), 'what is free goes over at once')
@@ -62,7 +62,7 @@ test('a late duplicate of a request to join releases nothing', () => {
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
   fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3))
-  const { records } = ok(fixture.beat('a', { subscription: subscribe(['orders']), owned: EMPTY_ASSIGNMENT }))
+  const { records } = ok(fixture.heartbeat('a', { subscription: subscribe(['orders']), owned: EMPTY_ASSIGNMENT }))
   assert.deepEqual(records, [])
   assert.equal(fixture.stay('b', b.memberEpoch).assignment, null)
 })
@@ -81,8 +81,8 @@ test('a lost response is repeated when its request changed the subscription', ()
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 2)])
   const a = fixture.join('a', ['orders'])
   const request = { memberEpoch: a.memberEpoch, subscription: subscribe(['clicks']), owned: parts(1, 0, 1, 2, 3) }
-  const answer = ok(fixture.beat('a', request)).response
-  assert.deepEqual(ok(fixture.beat('a', request)).response, answer)
+  const answer = ok(fixture.heartbeat('a', request)).response
+  assert.deepEqual(ok(fixture.heartbeat('a', request)).response, answer)
 })
 
 test('members that a rebalance does not touch keep their epoch and write nothing', () => {
@@ -90,7 +90,7 @@ test('members that a rebalance does not touch keep their epoch and write nothing
   const a = fixture.join('a', ['orders'])
   fixture.join('b', ['clicks'])
   fixture.join('c', ['clicks'])
-  const outcome = ok(fixture.beat('a', { memberEpoch: a.memberEpoch }))
+  const outcome = ok(fixture.heartbeat('a', { memberEpoch: a.memberEpoch }))
   assert.equal(outcome.response.memberEpoch, a.memberEpoch)
   assert.deepEqual(outcome.records, [])
 })
@@ -99,7 +99,7 @@ test('a member that leaves frees its partitions, and leaving is idempotent', () 
   const fixture = new ShardFixture([ORDERS])
   const members = new Map([['a', fixture.join('a', ['orders'])]])
   members.set('b', fixture.join('b', ['orders']))
-  fixture.settle(members)
+  fixture.heartbeatUntilStable(members)
   assert.deepEqual(fixture.leave('a').wakes, ['b'])
   assert.deepEqual(fixture.stay('b', members.get('b')!.memberEpoch).assignment, parts(1, 0, 1, 2, 3))
   assert.deepEqual(fixture.leave('a').records, [])
@@ -108,12 +108,12 @@ test('a member that leaves frees its partitions, and leaving is idempotent', () 
 
 test('unknown members and wrong epochs are refused', () => {
   const fixture = new ShardFixture([ORDERS])
-  refused(fixture.beat('a', { memberEpoch: 3 }), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.heartbeat('a', { memberEpoch: 3 }), 'UNKNOWN_MEMBER_ID')
   const a = fixture.join('a', ['orders'])
-  refused(fixture.beat('b', { memberEpoch: 3 }), 'UNKNOWN_MEMBER_ID')
-  refused(fixture.beat('a', { memberEpoch: a.memberEpoch + 1 }), 'FENCED_MEMBER_EPOCH', /sent epoch/)
-  refused(fixture.beat('a', { memberEpoch: -3 }), 'INVALID_REQUEST', /member_epoch is -3/)
-  refused(fixture.beat('a', { memberEpoch: 1.5 }), 'INVALID_REQUEST')
+  assertRejected(fixture.heartbeat('b', { memberEpoch: 3 }), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.heartbeat('a', { memberEpoch: a.memberEpoch + 1 }), 'FENCED_MEMBER_EPOCH', /sent epoch/)
+  assertRejected(fixture.heartbeat('a', { memberEpoch: -3 }), 'INVALID_REQUEST', /member_epoch is -3/)
+  assertRejected(fixture.heartbeat('a', { memberEpoch: 1.5 }), 'INVALID_REQUEST')
 })
 
 test('an epoch two changes old is refused', () => {
@@ -121,22 +121,22 @@ test('an epoch two changes old is refused', () => {
   const members = new Map([['a', fixture.join('a', ['orders'])]])
   const { memberEpoch } = members.get('a')!
   members.set('b', fixture.join('b', ['orders']))
-  fixture.settle(members)
+  fixture.heartbeatUntilStable(members)
   fixture.leave('b')
   fixture.stay('a', members.get('a')!.memberEpoch)
-  refused(fixture.beat('a', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
+  assertRejected(fixture.heartbeat('a', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
 })
 
 test('a member without heartbeats is removed at its session timeout, and not before', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'], { sessionTimeoutMs: 10_000 })
   assert.equal(fixture.shard.nextDeadlineMs(), fixture.nowMs + 10_000)
-  assert.deepEqual(fixture.pass(9_999), [])
+  assert.deepEqual(fixture.advanceTime(9_999), [])
   fixture.stay('a', a.memberEpoch)
-  assert.deepEqual(fixture.pass(9_999), [])
-  const [change] = fixture.pass(1)
+  assert.deepEqual(fixture.advanceTime(9_999), [])
+  const [change] = fixture.advanceTime(1)
   assert.match(change!.events.join(), /a of group g was removed: it sent no heartbeat for 10000 ms/)
-  refused(fixture.beat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.heartbeat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
   assert.equal(fixture.state, 'empty')
 })
 
@@ -150,33 +150,33 @@ test('a member that never acknowledges a revocation is removed at its rebalance 
     fixture.stay('b', b.memberEpoch)
   }
   for (let second = 0; second < 19; second++) {
-    assert.deepEqual(fixture.pass(1000), [])
+    assert.deepEqual(fixture.advanceTime(1000), [])
     beatBoth()
   }
-  const [change] = fixture.pass(1000)
+  const [change] = fixture.advanceTime(1000)
   assert.match(change!.events.join(), /a of group g was removed: it did not release its partitions within 20000 ms/)
   assert.deepEqual(change!.wakes, ['a', 'b'], 'the removed member too: it gets an error')
   assert.deepEqual(fixture.stay('b', b.memberEpoch).assignment, parts(1, 0, 1, 2, 3))
-  refused(fixture.beat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.heartbeat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
 })
 
 test('a static member keeps its partitions while it is away, and its successor gets them', () => {
   const fixture = new ShardFixture([ORDERS])
   const members = new Map([['a1', fixture.join('a1', ['orders'], {}, 'inst-a')]])
   members.set('b1', fixture.join('b1', ['orders'], {}, 'inst-b'))
-  fixture.settle(members)
+  fixture.heartbeatUntilStable(members)
   const before = members.get('a1')!.assignment
   const { memberEpoch } = members.get('a1')!
 
   fixture.leave('a1', -2)
   assert.deepEqual(fixture.leave('a1', -2).records, [], 'twice is once')
   assert.equal(fixture.stay('b1', members.get('b1')!.memberEpoch).assignment, null, 'nothing moves')
-  refused(fixture.beat('a1', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
+  assertRejected(fixture.heartbeat('a1', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
 
   const back = fixture.join('a2', ['orders'], {}, 'inst-a')
   assert.deepEqual(back.assignment, before)
   assert.equal(fixture.stay('b1', members.get('b1')!.memberEpoch).assignment, null)
-  refused(fixture.beat('a1', { memberEpoch }), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.heartbeat('a1', { memberEpoch }), 'UNKNOWN_MEMBER_ID')
   assert.equal(fixture.state, 'stable')
 })
 
@@ -193,8 +193,8 @@ test('a static member that does not rejoin within its session timeout is removed
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'], { sessionTimeoutMs: 10_000 }, 'inst-a')
   fixture.leave('a', -2)
-  assert.deepEqual(fixture.pass(9_999), [])
-  assert.equal(fixture.pass(1).length, 1)
+  assert.deepEqual(fixture.advanceTime(9_999), [])
+  assert.equal(fixture.advanceTime(1).length, 1)
   assert.equal(fixture.state, 'empty')
 })
 
@@ -202,25 +202,27 @@ test('an instance id is free once its member is away or has missed its heartbeat
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'], {}, 'inst')
   const request = { subscription: subscribe(['orders']), instanceId: 'inst' }
-  refused(fixture.beat('b', request), 'UNRELEASED_INSTANCE_ID', /inst is in use by member a/)
-  fixture.pass(8_999)
-  refused(fixture.beat('b', request), 'UNRELEASED_INSTANCE_ID')
-  fixture.pass(1)
-  assert.deepEqual(ok(fixture.beat('b', request)).response.assignment, parts(1, 0, 1, 2, 3))
+  assertRejected(fixture.heartbeat('b', request), 'UNRELEASED_INSTANCE_ID', /inst is in use by member a/)
+  fixture.advanceTime(8_999)
+  assertRejected(fixture.heartbeat('b', request), 'UNRELEASED_INSTANCE_ID')
+  fixture.advanceTime(1)
+  assert.deepEqual(ok(fixture.heartbeat('b', request)).response.assignment, parts(1, 0, 1, 2, 3))
 })
 
 test('only a static member may leave temporarily', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'])
-  refused(fixture.beat('a', { memberEpoch: -2 }), 'INVALID_REQUEST', /no instance id/)
+  assertRejected(fixture.heartbeat('a', { memberEpoch: -2 }), 'INVALID_REQUEST', /no instance id/)
 })
 
 test('a late duplicate of an old subscription does not replace a new one', () => {
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 2)])
   const a = fixture.join('a', ['orders'])
   const old = { memberEpoch: a.memberEpoch, subscription: subscribe(['orders']) }
-  const answer = ok(fixture.beat('a', { memberEpoch: a.memberEpoch, subscription: subscribe(['clicks']) })).response
-  const late = ok(fixture.beat('a', old))
+  const answer = ok(
+    fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription: subscribe(['clicks']) }),
+  ).response
+  const late = ok(fixture.heartbeat('a', old))
   assert.deepEqual(late.records, [])
   assert.deepEqual(late.response, answer)
 })
@@ -229,7 +231,7 @@ test('a change of the client id alone changes the epoch and moves nothing', () =
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   const subscription = subscribe(['orders'], { clientId: 'renamed' })
-  const { records } = ok(fixture.beat('a', { memberEpoch: a.memberEpoch, subscription }))
+  const { records } = ok(fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription }))
   assert.deepEqual(
     records.map(({ type }) => type),
     ['member', 'current'],
@@ -240,7 +242,11 @@ test('the group size limit is enforced', () => {
   const fixture = new ShardFixture([ORDERS], { groupSizeMax: 2 })
   fixture.join('a', ['orders'])
   fixture.join('b', ['orders'])
-  refused(fixture.beat('c', { subscription: subscribe(['orders']) }), 'GROUP_MAX_SIZE_REACHED', /has 2 members/)
+  assertRejected(
+    fixture.heartbeat('c', { subscription: subscribe(['orders']) }),
+    'GROUP_MAX_SIZE_REACHED',
+    /has 2 members/,
+  )
 })
 
 test('idle members receive partitions when more are added', () => {
@@ -258,7 +264,7 @@ test('fifty members that join one after another end with equal shares', () => {
   const fixture = new ShardFixture([topic('orders', 1, 3000)])
   const members = new Map<string, HeartbeatResponse>()
   for (let i = 0; i < 50; i++) members.set(`m-${i}`, fixture.join(`m-${i}`, ['orders']))
-  fixture.settle(members)
+  fixture.heartbeatUntilStable(members)
   for (const { assignment } of members.values()) assert.equal(partitionCount(assignment!), 60)
 })
 

@@ -4,7 +4,7 @@
  * A member sends its current epoch, its previous epoch if it missed the last response, or 0 if it missed the join
  * response. In the last two cases the response is repeated and nothing changes.
  *
- * A heartbeat with nothing to report is parked: its response is delayed until something changes for the member.
+ * A heartbeat with nothing to report is a long poll: its response is delayed until something changes for the member.
  *
  * When a member's heartbeats stop, an interruption is recorded in the committed offsets of its partitions. This tells
  * the next owners that a record may have crashed the member (interruptions.ts).
@@ -49,7 +49,7 @@ const NO_EPOCH = -1
 
 /**
  * Handles the heartbeat of a joining or existing member. An error means that nothing changed.
- * @param arrivedMs earlier than `nowMs` if the heartbeat was parked.
+ * @param arrivedMs the heartbeat's arrival time, which is earlier than `nowMs` if its response was delayed.
  */
 export function handleHeartbeat(
   pending: PendingRecords,
@@ -77,7 +77,7 @@ export function leave(pending: PendingRecords, request: HeartbeatRequest): Heart
   const { groupId, memberId, memberEpoch } = request
   const member = pending.group.members.get(memberId)
   if (memberEpoch === TEMPORARY_LEAVE_EPOCH) {
-    if (member !== undefined && member.value.instanceId === null) return notStatic(memberId)
+    if (member !== undefined && member.value.instanceId === null) return notStaticError(memberId)
     if (member !== undefined && !member.current.away) suspendMember(pending, member)
   } else if (member !== undefined) {
     removeMember(pending, member)
@@ -92,8 +92,8 @@ export function checkKafkaMember(group: Group, { memberId, instanceId }: Heartbe
   const { groupId } = group
   if (!group.usesServerAssignment)
     return new StratalogError('GROUP_ID_NOT_FOUND', `there is no consumer group ${groupId}`)
-  const holder = group.instances.get(instanceId) ?? memberId
-  if (holder !== memberId) return fencedInstance(groupId, memberId, instanceId)
+  const instanceOwnerId = group.instances.get(instanceId) ?? memberId
+  if (instanceOwnerId !== memberId) return fencedInstance(groupId, memberId, instanceId)
   return group.members.has(memberId) ? null : unknownMember(groupId, memberId)
 }
 
@@ -153,7 +153,7 @@ function join(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResp
     checkConvertible(pending) ?? (former === null ? checkGroupCapacity(pending) : checkReplaceable(pending, former))
   if (error !== null) return error
   convertToServerAssignment(pending)
-  admit(pending, memberId, value, former ?? staticMember(group, value.instanceId))
+  addMember(pending, memberId, value, former ?? staticMember(group, value.instanceId))
   return responseTo(pending, request, group.members.get(memberId)!)
 }
 
@@ -161,7 +161,7 @@ function join(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResp
  * Adds a member.
  * @param former the static member that it replaces; null for none.
  */
-export function admit(pending: PendingRecords, memberId: string, value: MemberValue, former: Member | null): void {
+export function addMember(pending: PendingRecords, memberId: string, value: MemberValue, former: Member | null): void {
   const { group } = pending
   const { groupId } = group
   const target = former?.target ?? EMPTY_ASSIGNMENT
@@ -180,8 +180,8 @@ export function admit(pending: PendingRecords, memberId: string, value: MemberVa
   const member = group.members.get(memberId)!
   member.lastHeartbeatMs = pending.nowMs
   reconcile(pending, member, NO_EPOCH, null)
-  const how = former === null ? '' : `, replacing ${former.memberId}`
-  pending.events.push(`member ${memberId} of group ${groupId} joined${how}`)
+  const replacementSuffix = former === null ? '' : `, replacing ${former.memberId}`
+  pending.events.push(`member ${memberId} of group ${groupId} joined${replacementSuffix}`)
 }
 
 /** Readmits a static member that had left temporarily. */
@@ -220,7 +220,7 @@ function handleCurrentMember(
   if (request.isKafka) applyConfiguredSessionTimeout(pending, member)
   member.recordHeartbeat(arrivedMs)
   member.stalls = request.stalls
-  if (pending.group.unsettled.has(member)) reconcile(pending, member, request.memberEpoch, request.owned)
+  if (pending.group.reconcilingMembers.has(member)) reconcile(pending, member, request.memberEpoch, request.owned)
   return responseTo(pending, request, member)
 }
 
@@ -319,7 +319,7 @@ function staticMember(group: Group, instanceId: string | null): Member | null {
   return memberId === undefined ? null : group.members.get(memberId)!
 }
 
-/** A static member can be replaced if it has left temporarily or missed several heartbeats. */
+/** Returns an error unless the static member can be replaced: it has left temporarily or missed several heartbeats. */
 function checkReplaceable(pending: PendingRecords, former: Member): StratalogError | null {
   const silentMs = pending.nowMs - former.lastHeartbeatMs
   if (former.current.away || silentMs >= MISSED_HEARTBEATS_MAX * heartbeatIntervalOf(pending)) return null
@@ -327,7 +327,7 @@ function checkReplaceable(pending: PendingRecords, former: Member): StratalogErr
   return new StratalogError('UNRELEASED_INSTANCE_ID', text, { metadata: { memberId: former.memberId } })
 }
 
-function notStatic(memberId: string): StratalogError {
+function notStaticError(memberId: string): StratalogError {
   const text = `member ${memberId} has no instance id; only a static member may leave temporarily (epoch -2)`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'member_epoch' } })
 }
@@ -376,8 +376,10 @@ function responseTo(pending: PendingRecords, request: HeartbeatRequest, member: 
   const { memberEpoch, assigned } = member.current
   const { sessionTimeoutMs } = member.value
   // A member with a short session timeout must send heartbeats more often.
-  const settledMs = Math.min(heartbeatIntervalOf(pending), Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION))
-  const heartbeatIntervalMs = member.isSettled() ? settledMs : Math.ceil(settledMs / REBALANCE_HEARTBEAT_FACTOR)
+  const stableIntervalMs = Math.min(heartbeatIntervalOf(pending), Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION))
+  const heartbeatIntervalMs = member.isReconciled()
+    ? stableIntervalMs
+    : Math.ceil(stableIntervalMs / REBALANCE_HEARTBEAT_FACTOR)
   if (request.memberEpoch !== memberEpoch) return { memberEpoch, heartbeatIntervalMs, assignment: assigned, holdMs: 0 }
   const holdMs = Math.min(heartbeatIntervalMs, Math.floor(sessionTimeoutMs * MAX_DELAY_FRACTION))
   return { memberEpoch, heartbeatIntervalMs, assignment: null, holdMs }

@@ -19,6 +19,7 @@ export class OffsetRequests {
   }
 
   /**
+   * Commits offsets, or stages them in a transaction.
    * @param caller null for a caller outside the group, which requires the group to be empty.
    * @param transaction the transaction that stages the offsets until it ends; null = commit immediately.
    */
@@ -29,7 +30,7 @@ export class OffsetRequests {
     nowMs: number,
     transaction: TransactionId | null = null,
   ): Offsets {
-    const group = this.#table.findOrCreate(groupId)
+    const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const member = checkCaller(group, caller)
     if (member instanceof StratalogError) return member
@@ -47,12 +48,13 @@ export class OffsetRequests {
   }
 
   /**
+   * Returns committed offsets.
    * @param caller not checked in a classic group, as in Kafka, because its members identify themselves by generation.
    * @param partitions null = all that have a committed offset.
    * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
    */
   fetch(groupId: string, caller: MemberIdentity | null, partitions: Assignment | null, isStable = false): Offsets {
-    const group = this.#table.findOrCreate(groupId, caller === null)
+    const group = this.#table.getOrCreateConsumerGroup(groupId, caller === null)
     if (group instanceof StratalogError) return group
     const member = checkCaller(group, group.classic === null ? caller : null)
     if (member instanceof StratalogError) return member
@@ -71,12 +73,12 @@ export class OffsetRequests {
 
   /** Lists the transactions that still have staged offsets, so that their coordinators can be queried. O(result). */
   staged(nowMs: number): readonly StagedListing[] {
-    return Array.from(this.#table.staging, (group) => listStaged(group, nowMs)).flat()
+    return Array.from(this.#table.groupsWithStagedOffsets, (group) => listStaged(group, nowMs)).flat()
   }
 
   /**
-   * Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. Idempotent, and safe for a group
-   * in which the transaction staged nothing.
+   * Applies an end marker, whose epoch `raisedEpoch` is one above its transaction's: ends that transaction and aborts
+   * earlier ones. Idempotent, and safe for a group in which the transaction staged nothing.
    */
   endStaged(groupId: string, producerId: number, raisedEpoch: number, outcome: Outcome, nowMs: number): Result<null> {
     const group = this.#table.groups.get(groupId)
@@ -102,13 +104,13 @@ export class OffsetRequests {
 
   /** Returns null if the offsets can be reset: the group is empty, or does not exist yet and will be created. */
   checkResettable(groupId: string): StratalogError | null {
-    const group = this.#table.findOrCreate(groupId)
+    const group = this.#table.getOrCreateConsumerGroup(groupId)
     return group instanceof StratalogError ? group : checkEmpty(group)
   }
 
   /** Sets committed offsets of a group without members, forward or back. */
   reset(groupId: string, resets: readonly OffsetCommit[], nowMs: number): Offsets {
-    const group = this.#table.findOrCreate(groupId)
+    const group = this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const error = checkEmpty(group) ?? checkOffsetCount(groupId, group.offsets.size + resets.length)
     if (error !== null) return error

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { assignmentOf } from './assignment.ts'
 import type { CommittedOffset, Result } from './group-types.ts'
-import { at, ok, parts, refused, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, at, ok, parts, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 const CLICKS = topic('clicks', 2, 2)
@@ -41,14 +41,17 @@ test('a member commits offsets of its partitions, with metadata and leader epoch
 test('commits are fenced by member and epoch', () => {
   const fixture = new ShardFixture([ORDERS])
   const first = fixture.join('a', ['orders'])
-  refused(fixture.commit({ memberId: 'x', memberEpoch: 1 }, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.commit({ memberId: 'x', memberEpoch: 1 }, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
   fixture.join('b', ['orders'])
   const second = fixture.stay('a', first.memberEpoch, parts(1, 0, 1, 2, 3))
-  refused(fixture.commit({ memberId: 'a', memberEpoch: first.memberEpoch }, at(1, 0, 1)), 'STALE_MEMBER_EPOCH')
-  refused(fixture.commit({ memberId: 'a', memberEpoch: second.memberEpoch + 1 }, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
-  refused(fixture.commit({ memberId: 'a', memberEpoch: 0 }, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
-  refused(fixture.shard.offsets.fetch('g', { memberId: 'x', memberEpoch: 1 }, null), 'UNKNOWN_MEMBER_ID')
-  refused(
+  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: first.memberEpoch }, at(1, 0, 1)), 'STALE_MEMBER_EPOCH')
+  assertRejected(
+    fixture.commit({ memberId: 'a', memberEpoch: second.memberEpoch + 1 }, at(1, 0, 1)),
+    'FENCED_MEMBER_EPOCH',
+  )
+  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: 0 }, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
+  assertRejected(fixture.shard.offsets.fetch('g', { memberId: 'x', memberEpoch: 1 }, null), 'UNKNOWN_MEMBER_ID')
+  assertRejected(
     fixture.shard.offsets.fetch('g', { memberId: 'a', memberEpoch: first.memberEpoch }, null),
     'STALE_MEMBER_EPOCH',
   )
@@ -58,9 +61,9 @@ test('a member that was removed cannot commit, nor one that is away', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'], {}, 'inst')
   fixture.leave('a', -2)
-  refused(fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
-  fixture.pass(45_000)
-  refused(fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
+  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
+  fixture.advanceTime(45_000)
+  assertRejected(fixture.commit({ memberId: 'a', memberEpoch: a.memberEpoch }, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
 })
 
 test('offsets of a revoked partition can be committed until it is released, and not afterwards', () => {
@@ -137,9 +140,9 @@ test('a non-member can commit only while the group is empty', () => {
   ok(fixture.commit(null, at(1, 0, 3)))
   assert.equal(fixture.state, 'empty')
   fixture.join('a', ['orders'])
-  refused(fixture.commit(null, at(1, 0, 4)), 'GROUP_NOT_EMPTY')
-  refused(fixture.shard.offsets.reset('g', [at(1, 0, 0)], fixture.nowMs), 'GROUP_NOT_EMPTY')
-  refused(fixture.shard.deleteGroup('g', fixture.nowMs), 'GROUP_NOT_EMPTY')
+  assertRejected(fixture.commit(null, at(1, 0, 4)), 'GROUP_NOT_EMPTY')
+  assertRejected(fixture.shard.offsets.reset('g', [at(1, 0, 0)], fixture.nowMs), 'GROUP_NOT_EMPTY')
+  assertRejected(fixture.shard.deleteGroup('g', fixture.nowMs), 'GROUP_NOT_EMPTY')
   assert.equal(fixture.shard.offsets.checkResettable('g')?.code, 'GROUP_NOT_EMPTY')
   fixture.leave('a')
   assert.equal(fixture.shard.offsets.checkResettable('g'), null)
@@ -158,13 +161,13 @@ test('an offset that was never committed is -1, also for an unknown group', () =
   const fixture = new ShardFixture([ORDERS])
   assert.equal(offsetOf(fixture, 1, 0), -1)
   assert.deepEqual(ok(fixture.shard.offsets.fetch('g', null, null)).response, [])
-  refused(fixture.shard.offsets.fetch('x'.repeat(32_768), null, null), 'INVALID_GROUP_ID')
+  assertRejected(fixture.shard.offsets.fetch('x'.repeat(32_768), null, null), 'INVALID_GROUP_ID')
   assert.equal(fixture.shard.groupCount, 0)
 })
 
 test('offsets of a topic that is subscribed to are not deleted; others are', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
-  refused(fixture.shard.offsets.delete('g', parts(1, 0), fixture.nowMs), 'GROUP_ID_NOT_FOUND')
+  assertRejected(fixture.shard.offsets.delete('g', parts(1, 0), fixture.nowMs), 'GROUP_ID_NOT_FOUND')
   ok(fixture.commit(null, at(1, 0, 3), at(2, 0, 4)))
   fixture.join('a', ['orders'])
   const set = assignmentOf([
@@ -183,7 +186,7 @@ test('offsets of a topic that is subscribed to are not deleted; others are', () 
 
 test('a group is deleted with its offsets', () => {
   const fixture = new ShardFixture([ORDERS])
-  refused(fixture.shard.deleteGroup('g', fixture.nowMs), 'GROUP_ID_NOT_FOUND')
+  assertRejected(fixture.shard.deleteGroup('g', fixture.nowMs), 'GROUP_ID_NOT_FOUND')
   ok(fixture.commit(null, at(1, 0, 3), at(1, 1, 4)))
   fixture.join('a', ['orders'])
   fixture.leave('a')
@@ -198,13 +201,13 @@ test('offsets expire when the group has been empty for the retention, and the gr
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   const { memberEpoch } = fixture.join('a', ['orders'])
   ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 3)))
-  fixture.pass(44_000)
+  fixture.advanceTime(44_000)
   fixture.stay('a', memberEpoch)
-  fixture.pass(40_000)
+  fixture.advanceTime(40_000)
   fixture.leave('a')
-  fixture.pass(99_999)
+  fixture.advanceTime(99_999)
   assert.equal(offsetOf(fixture, 1, 0), 3)
-  fixture.pass(1)
+  fixture.advanceTime(1)
   assert.equal(offsetOf(fixture, 1, 0), -1)
   assert.equal(fixture.shard.groupCount, 0)
 })
@@ -214,26 +217,26 @@ test('the expiry time survives a failover, and a member suspends expiry', () => 
   const { memberEpoch } = fixture.join('a', ['orders'])
   ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 3)))
   fixture.leave('a')
-  fixture.pass(60_000)
+  fixture.advanceTime(60_000)
   fixture.failOver()
-  fixture.pass(39_999)
+  fixture.advanceTime(39_999)
   assert.equal(offsetOf(fixture, 1, 0), 3)
   const b = fixture.join('b', ['orders'])
-  fixture.pass(30_000)
+  fixture.advanceTime(30_000)
   fixture.stay('b', b.memberEpoch)
-  fixture.pass(30_000)
+  fixture.advanceTime(30_000)
   assert.equal(offsetOf(fixture, 1, 0), 3)
 })
 
 test('offsets committed by non-members expire individually, and a repeated commit renews them', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   ok(fixture.commit(null, at(1, 0, 3), at(1, 1, 3)))
-  fixture.pass(50_000)
+  fixture.advanceTime(50_000)
   ok(fixture.commit(null, at(1, 1, 3)))
-  fixture.pass(50_000)
+  fixture.advanceTime(50_000)
   assert.equal(offsetOf(fixture, 1, 0), -1)
   assert.equal(offsetOf(fixture, 1, 1), 3)
-  fixture.pass(50_000)
+  fixture.advanceTime(50_000)
   assert.equal(fixture.shard.groupCount, 0)
   assert.equal(fixture.shard.nextDeadlineMs(), null)
 })
@@ -243,11 +246,11 @@ test('a changed retention applies to existing offsets', () => {
   ok(fixture.commit(null, at(1, 0, 3)))
   Object.assign(fixture.config, { offsetsRetentionMs: 200_000 })
   fixture.shard.nextDeadlineMs()
-  fixture.pass(100_000)
+  fixture.advanceTime(100_000)
   assert.equal(fixture.shard.groupCount, 1)
   Object.assign(fixture.config, { offsetsRetentionMs: 110_000 })
   assert.equal(fixture.shard.nextDeadlineMs(), fixture.nowMs + 10_000)
-  fixture.pass(10_000)
+  fixture.advanceTime(10_000)
   assert.equal(fixture.shard.groupCount, 0)
 })
 
@@ -266,7 +269,7 @@ test('offsets of a topic that a new coordinator does not know are kept until its
   const full = fixture.topics
   fixture.topics = { ...full, byId: new Map([...full.byId].filter(([id]) => id === topicId(2))) }
   fixture.failOver()
-  fixture.pass(3_600_000)
+  fixture.advanceTime(3_600_000)
   assert.equal(offsetOf(fixture, 1, 0), 3)
   fixture.dropUnknownTopics()
   assert.equal(offsetOf(fixture, 1, 0), -1)
@@ -277,15 +280,17 @@ test('ids at and over their limits', () => {
   const fixture = new ShardFixture([ORDERS])
   const request = { subscription: subscribe(['orders']) }
   const longest = 'x'.repeat(32_767)
-  assert.ok(!(fixture.beat(longest, { ...request, instanceId: longest, groupId: longest }) instanceof StratalogError))
-  refused(
-    fixture.beat('a', { ...request, groupId: `${longest}x` }),
+  assert.ok(
+    !(fixture.heartbeat(longest, { ...request, instanceId: longest, groupId: longest }) instanceof StratalogError),
+  )
+  assertRejected(
+    fixture.heartbeat('a', { ...request, groupId: `${longest}x` }),
     'INVALID_GROUP_ID',
     /32768 bytes; the limit is 32767/,
   )
-  refused(fixture.beat('a', { ...request, groupId: '' }), 'INVALID_GROUP_ID')
-  refused(fixture.beat('a', { ...request, groupId: 'a\ud800' }), 'INVALID_GROUP_ID', /not valid Unicode/)
-  refused(fixture.beat(`${longest}x`, request), 'INVALID_REQUEST', /member_id/)
-  refused(fixture.beat('', request), 'INVALID_REQUEST', /member_id/)
-  refused(fixture.beat('a', { ...request, instanceId: `${longest}x` }), 'INVALID_REQUEST', /instance_id/)
+  assertRejected(fixture.heartbeat('a', { ...request, groupId: '' }), 'INVALID_GROUP_ID')
+  assertRejected(fixture.heartbeat('a', { ...request, groupId: 'a\ud800' }), 'INVALID_GROUP_ID', /not valid Unicode/)
+  assertRejected(fixture.heartbeat(`${longest}x`, request), 'INVALID_REQUEST', /member_id/)
+  assertRejected(fixture.heartbeat('', request), 'INVALID_REQUEST', /member_id/)
+  assertRejected(fixture.heartbeat('a', { ...request, instanceId: `${longest}x` }), 'INVALID_REQUEST', /instance_id/)
 })

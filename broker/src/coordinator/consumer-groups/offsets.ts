@@ -51,7 +51,7 @@ export function checkEmpty(group: Group): StratalogError | null {
 }
 
 /**
- * Returns one result per commit, in request order.
+ * Commits offsets. Returns one result per commit, in request order.
  * @param member null = a caller outside the group.
  */
 export function commit(
@@ -65,7 +65,7 @@ export function commit(
     const error = checkMemberCommit(pending, member, each)
     const former = group.offsets.get(topicId, partition)
     if (error !== null) return answer(topicId, partition, former, error)
-    if (former !== undefined && !isChange(former, each, member)) return answer(topicId, partition, former)
+    if (former !== undefined && !shouldWriteCommit(former, each, member)) return answer(topicId, partition, former)
     return answer(topicId, partition, write(pending, each))
   })
 }
@@ -112,7 +112,10 @@ export function setOffsets(
   })
 }
 
-/** @param partitions null = all that have a committed offset, by topic id and partition. */
+/**
+ * Returns committed offsets.
+ * @param partitions null = all that have a committed offset, sorted by topic id and partition.
+ */
 export function fetch(group: Group, partitions: Assignment | null): readonly CommittedOffset[] {
   if (partitions === null) return allOffsets(group)
   const found: CommittedOffset[] = []
@@ -136,7 +139,7 @@ export function deleteOffsets(pending: PendingRecords, partitions: Assignment): 
   const results: CommittedOffset[] = []
   for (const [topicId, list] of partitions) {
     const name = context.topics.byId.get(topicId)?.name
-    const isInUse = name !== undefined && isRead(pending, name)
+    const isInUse = name !== undefined && isTopicSubscribed(pending, name)
     for (const partition of list) {
       const former = group.offsets.get(topicId, partition)
       if (isInUse) {
@@ -153,7 +156,7 @@ export function deleteOffsets(pending: PendingRecords, partitions: Assignment): 
   return results
 }
 
-function isRead({ group, context }: PendingRecords, topic: string): boolean {
+function isTopicSubscribed({ group, context }: PendingRecords, topic: string): boolean {
   const { classic, members } = group
   if (classic !== null && isReadByClassic(classic, topic, context.topics)) return true
   return isSubscribed(members.values(), topic, context.patterns)
@@ -206,8 +209,8 @@ function hasOnlyGroupRecord({ hasRecord, offsets, queues }: Group): boolean {
 }
 
 /**
- * The time at which the next offset expires, or the group if it has none; Infinity while it has members or staged
- * offsets.
+ * Returns the time at which the next offset expires or, if there are no offsets, at which the group expires. Infinity
+ * while the group has members or staged offsets.
  */
 export function nextExpiryMs(group: Group, retentionMs: number): number {
   if (group.memberCount > 0 || group.staged !== null) return Number.POSITIVE_INFINITY
@@ -232,7 +235,7 @@ function unstage(pending: PendingRecords, topicId: string, partition: number): v
  * the offset's expiry.
  * @param member null = a caller outside the group.
  */
-export function isChange(
+export function shouldWriteCommit(
   former: OffsetValue,
   commit: Omit<OffsetValue, 'committedAtMs'>,
   member: Member | null,
@@ -284,7 +287,7 @@ function checkPartitionExists(topics: TopicCatalog, { topicId, partition }: Offs
   return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic with id ${topicId}`, { partition })
 }
 
-/** A member may commit for partitions until it has released them. */
+/** Checks that the member owns the partition. A revoked partition counts as owned until the member has released it. */
 function checkOwner(group: Group, member: Member | null, { topicId, partition }: OffsetCommit): StratalogError | null {
   if (member === null || member.mayRead(topicId, partition)) return null
   const owner = group.ownerOf(topicId, partition)

@@ -11,9 +11,11 @@ export interface PartitionPosition {
   readonly nextOffset: number
   /** Null without open jobs. */
   readonly firstOpenOffset: number | null
+  /** The number of open jobs that no worker holds and that are not in a retry backoff. */
   readonly ready: number
+  /** The number of jobs that workers hold. */
   readonly taken: number
-  /** Jobs that are waiting for their retry backoff. */
+  /** The number of jobs that are waiting for their retry backoff. */
   readonly delayed: number
 }
 

@@ -37,7 +37,7 @@ export class QueueRequests {
     return { records: [], response, wakes: [], events: [] }
   }
 
-  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND, also if it is not a queue group. */
+  /** Returns an existing queue group. Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND, also for another kind of group. */
   find(groupId: string): Group | StratalogError {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError || group.queues.size > 0) return group
@@ -49,19 +49,24 @@ export class QueueRequests {
     return this.#table.groups.get(groupId)?.settings ?? checkGroupId(groupId) ?? {}
   }
 
-  /** The topics that a queue group consumes. Errors: those of {@link find}. */
+  /** The topics that a queue group consumes. Errors: see {@link find}. */
   topicIds(groupId: string): readonly string[] | StratalogError {
     const group = this.find(groupId)
     return group instanceof StratalogError ? group : [...new Set(group.queues.topicIds())]
   }
 
   /**
-   * Discards the group's progress in some partitions of a topic. Errors: those of {@link save}; without `starts`, also
-   * those of {@link find}.
+   * Discards the group's progress in some partitions of a topic. Errors: see {@link save} and, if `starts` is null,
+   * {@link find}.
    * @param starts the new start offset of each partition to reset; a negative offset only discards the progress. The
    * group is created if it does not exist. Null = discard the progress in all partitions of an existing group.
    */
-  restart(groupId: string, topicId: string, starts: ReadonlyMap<number, number> | null, nowMs: number): Result<null> {
+  resetProgress(
+    groupId: string,
+    topicId: string,
+    starts: ReadonlyMap<number, number> | null,
+    nowMs: number,
+  ): Result<null> {
     const group = starts === null ? this.find(groupId) : this.#findOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const isSelected = (partition: number): boolean => starts?.has(partition) ?? true
@@ -84,7 +89,7 @@ export class QueueRequests {
     return [...this.#table.groups.values()].flatMap(({ groupId, settings }) => (settings === null ? [] : [groupId]))
   }
 
-  /** Errors: INVALID_GROUP_ID; those of {@link save}. */
+  /** Sets and unsets settings of a group. Errors: INVALID_GROUP_ID, and any error of {@link save}. */
   changeSettings(groupId: string, { set, unset }: SettingsChange, nowMs: number): Result<null> {
     const existing = this.settings(groupId)
     if (existing instanceof StratalogError) return existing
@@ -104,7 +109,7 @@ export class QueueRequests {
     nowMs: number,
     staged: readonly JobStaging[] = [],
   ): Result<null> {
-    const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
+    const group = this.#table.groups.get(groupId) ?? this.#table.getOrCreateConsumerGroup(groupId)
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
     if (!pending.context.features.allows('queues')) return featureNotEnabledError('queues')
@@ -113,17 +118,17 @@ export class QueueRequests {
     return this.#table.finish(pending, null)
   }
 
-  /** Errors: those of {@link progress}. */
+  /** Returns the group, or a new one, unless it is a consumer group. Errors: see {@link progress}. */
   #findOrCreate(groupId: string): Group | StratalogError {
-    const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
+    const group = this.#table.groups.get(groupId) ?? this.#table.getOrCreateConsumerGroup(groupId)
     return group instanceof StratalogError ? group : (checkNotConsumerGroup(group) ?? group)
   }
 }
 
 /** Returns INCONSISTENT_GROUP_PROTOCOL for a consumer group (one with members or offsets), else null. */
 export function checkNotConsumerGroup(group: Group): StratalogError | null {
-  const isReader = group.memberCount > 0 || group.offsets.size > 0 || group.staged !== null
-  if (!isReader || group.queues.size > 0) return null
+  const hasConsumerState = group.memberCount > 0 || group.offsets.size > 0 || group.staged !== null
+  if (!hasConsumerState || group.queues.size > 0) return null
   const text = `group ${group.groupId} is a consumer group, so it cannot consume a queue`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group for the queue.' })
 }

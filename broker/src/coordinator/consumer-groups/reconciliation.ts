@@ -2,9 +2,9 @@
  * Moves a member from its current assignment to its target, one heartbeat at a time.
  *
  * ```
- *         release q, take p if p is free          owns all but q
- *   epoch 5 ------------------------> epoch 6 ------------------> q is free
- *   {q}                               {p}, revoking {q}           {p}
+ *          revoke q, assign p if p is free                     the member reports that it released q
+ *   epoch 5 -----------------------------> epoch 6 --------------------------------------------> epoch 6
+ *   assigned {q}                           assigned {p}, revoking {q}                            assigned {p}
  * ```
  * Only the member's own heartbeat changes its assignment, so at most one change is in flight per member. Each change
  * has a new epoch. The `owned` field of a heartbeat acknowledges a change only if the heartbeat has that epoch. A late
@@ -22,7 +22,7 @@ import {
   difference,
   EMPTY_ASSIGNMENT,
   filterAssignment,
-  hasSome,
+  hasMatchingPartition,
   intersection,
   union,
 } from './assignment.ts'
@@ -42,7 +42,7 @@ export function reconcile(pending: PendingRecords, member: Member, knownEpoch: n
   applyReleases(pending, member, owned)
   const { memberEpoch, assigned, revoking } = member.current
   const toRevoke = revoking.size === 0 ? difference(assigned, member.target) : EMPTY_ASSIGNMENT
-  const toTake = takeable(group, member)
+  const toTake = freeTargetPartitions(group, member)
   const isNew = memberEpoch === 0
   if (!isNew && toRevoke.size === 0 && toTake.size === 0) return
   pending.putCurrent(member.memberId, {
@@ -60,7 +60,7 @@ export function hasChangeFor(group: Group, member: Member): boolean {
   const { assigned, revoking, away } = member.current
   if (away) return false
   if (revoking.size === 0 && difference(assigned, member.target).size > 0) return true
-  return hasSome(member.target, (topicId, partition) => group.ownerOf(topicId, partition) === undefined)
+  return hasMatchingPartition(member.target, (topicId, partition) => group.ownerOf(topicId, partition) === undefined)
 }
 
 function applyReleases(pending: PendingRecords, member: Member, owned: Assignment | null): void {
@@ -72,6 +72,6 @@ function applyReleases(pending: PendingRecords, member: Member, owned: Assignmen
   if (revoking.size === 0) member.revokingSinceMs = null
 }
 
-function takeable(group: Group, member: Member): Assignment {
+function freeTargetPartitions(group: Group, member: Member): Assignment {
   return filterAssignment(member.target, (topicId, partition) => group.ownerOf(topicId, partition) === undefined)
 }

@@ -45,6 +45,7 @@ const {
 type Key = stratalog.v1.CoordinatorKey.$Properties
 type PartitionSet = stratalog.v1.PartitionSet.$Properties
 
+/** A GroupRecord whose value is not null. */
 type LiveRecord = GroupRecord extends infer Each
   ? Each extends { readonly value: infer Value }
     ? Omit<Each, 'value'> & { readonly value: NonNullable<Value> }
@@ -151,9 +152,9 @@ function encodeGroupValue({ type, value }: LiveRecord): Uint8Array {
     case 'queue-controls':
       return ControlsMessage.encode(controlsMessage(value)).finish()
     case 'delayed-job': {
-      const { key, value: content, headers, ...times } = value
+      const { key, value: content, headers, ...jobFields } = value
       return DelayedJobMessage.encode({
-        ...times,
+        ...jobFields,
         ...(key && { key }),
         ...(content && { value: content }),
         headers: headers.map((header) => ({ key: header.key, ...(header.value && { value: header.value }) })),
@@ -210,7 +211,7 @@ function memberMessage(value: MemberValue): stratalog.v1.MemberValue.$Properties
 
 function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   if (key.group) {
-    return { type: 'group', groupId: idOf(key.group.groupId), value: value && groupValue(value) }
+    return { type: 'group', groupId: requireId(key.group.groupId), value: value && groupValue(value) }
   }
   if (key.member) return { type: 'member', ...memberKey(key.member), value: value && memberValue(value) }
   if (key.target) return { type: 'target', ...memberKey(key.target), value: value && targetValue(value) }
@@ -226,17 +227,17 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   }
   if (key.groupSettings) {
     const settings = value && SettingsMessage.decode(value).settings
-    return { type: 'group-settings', groupId: idOf(key.groupSettings.groupId), value: settings && { settings } }
+    return { type: 'group-settings', groupId: requireId(key.groupSettings.groupId), value: settings && { settings } }
   }
   if (key.queueEnd) return { type: 'queue-end', ...partitionKey(key.queueEnd), value: value && queueEndValue(value) }
   if (key.delayedJob) {
     const { groupId, jobId, dueMs, sequence } = key.delayedJob
-    const name = { groupId: idOf(groupId), jobId: idOf(jobId), dueMs: nonNegativeInteger(dueMs, 'time') }
+    const name = { groupId: requireId(groupId), jobId: requireId(jobId), dueMs: nonNegativeInteger(dueMs, 'time') }
     const order = sequence ? { sequence: nonNegativeInteger(sequence, 'sequence') } : {}
     return { type: 'delayed-job', ...name, ...order, value: value && delayedJob(value) }
   }
   if (key.jobDispatch) {
-    return { type: 'job-dispatch', groupId: idOf(key.jobDispatch.groupId), value: value && jobDispatch(value) }
+    return { type: 'job-dispatch', groupId: requireId(key.jobDispatch.groupId), value: value && jobDispatch(value) }
   }
   if (key.queuePage) {
     const page = nonNegativeInteger(key.queuePage.page, 'page')
@@ -244,7 +245,7 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   }
   if (key.queueControls) {
     const { groupId, topicId } = key.queueControls
-    const name = { groupId: idOf(groupId), topicId: topicIdOf(topicId ?? NO_BYTES) }
+    const name = { groupId: requireId(groupId), topicId: topicIdOf(topicId ?? NO_BYTES) }
     return { type: 'queue-controls', ...name, value: value && controlsOf(ControlsMessage.decode(value)) }
   }
   if (key.stagedOffsets) {
@@ -253,7 +254,7 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
       producerId: nonNegativeInteger(producerId, 'producer id'),
       producerEpoch: nonNegativeInteger(producerEpoch, 'producer epoch'),
     }
-    return { type: 'staged-offsets', groupId: idOf(groupId), ...transaction, value: value && stagedValue(value) }
+    return { type: 'staged-offsets', groupId: requireId(groupId), ...transaction, value: value && stagedValue(value) }
   }
   if (key.checkpointBegin) return markOf('checkpoint-begin', key.checkpointBegin)
   if (key.checkpointEnd) return markOf('checkpoint-end', key.checkpointEnd)
@@ -268,7 +269,7 @@ function markOf(
 }
 
 function memberKey({ groupId, memberId }: stratalog.v1.MemberKey.$Properties) {
-  return { groupId: idOf(groupId), memberId: idOf(memberId) }
+  return { groupId: requireId(groupId), memberId: requireId(memberId) }
 }
 
 function delayedJob(bytes: Uint8Array): DelayedJob {
@@ -300,7 +301,7 @@ function jobDispatch(bytes: Uint8Array): JobDispatch {
 }
 
 function partitionKey(key: stratalog.v1.OffsetKey.$Properties) {
-  return { groupId: idOf(key.groupId), ...topicPartitionOf(key) }
+  return { groupId: requireId(key.groupId), ...topicPartitionOf(key) }
 }
 
 function topicPartitionOf({ topicId, partition }: stratalog.v1.OffsetKey.$Properties) {
@@ -351,7 +352,7 @@ function classicMember(message: stratalog.v1.ClassicMember.$Properties): Classic
   const { memberId, instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs, protocols, assignment } =
     message
   return {
-    memberId: idOf(memberId),
+    memberId: requireId(memberId),
     instanceId: instanceId || null,
     clientId: clientId ?? '',
     address: address ?? '',
@@ -468,7 +469,7 @@ function topicIdOf(bytes: Uint8Array): string {
   return bufferOf(bytes).toString('hex')
 }
 
-function idOf(id: string | null | undefined): string {
+function requireId(id: string | null | undefined): string {
   if (!id) throw corrupt('an id is empty')
   return id
 }

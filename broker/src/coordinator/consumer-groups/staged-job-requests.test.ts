@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { QueueRecord } from './group-records.ts'
 import { GroupShard } from './group-shard.ts'
-import { at, ok, refused, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, at, ok, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
 
 const [EMAILS, BILLS] = [topic('emails', 1, 2), topic('bills', 2, 1)]
 const FIRST = { producerId: 7, producerEpoch: 0 }
@@ -51,7 +51,7 @@ test('a transaction stages jobs of several queues, and they survive a failover',
   check()
   fixture.failOver()
   check()
-  fixture.end(0, 'commit')
+  fixture.endTransaction(0, 'commit')
   assert.deepEqual([fixture.staged(1), fixture.staged(2)], [[[1, 8]], []])
 })
 
@@ -63,7 +63,7 @@ test('old transactions are listed for a query, and abandoned ones immediately', 
   assert.deepEqual(asked(), [[300, false]])
   fixture.shard.queues.staged.abandon('g', FIRST)
   assert.deepEqual(asked(), [[300, true]])
-  fixture.end(0, 'abort')
+  fixture.endTransaction(0, 'abort')
   fixture.save(1, 0, 5)
   assert.deepEqual(asked(), [[0, false]])
 })
@@ -72,7 +72,7 @@ test('jobs of a deleted topic, and of a queue that the group restarts, are not s
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
   fixture.save(2, 0, 9)
-  ok(fixture.shard.queues.restart('g', topicId(1), null, fixture.nowMs))
+  ok(fixture.shard.queues.resetProgress('g', topicId(1), null, fixture.nowMs))
   assert.deepEqual([fixture.staged(1), fixture.staged(2)], [[], [[0, 9]]])
   fixture.setTopics(EMAILS)
   assert.deepEqual(fixture.shard.offsets.staged(fixture.nowMs), [])
@@ -83,16 +83,16 @@ test('nothing is staged below the feature level, nor by a transaction that has a
   fixture.save(1, 4, 5)
   const check = (producerEpoch: number) => fixture.shard.queues.staged.check('g', { producerId: 7, producerEpoch })
   assert.equal(check(4), null)
-  refused(check(3), 'PRODUCER_FENCED')
-  refused(check(-1), 'INVALID_REQUEST', /producer_epoch/)
+  assertRejected(check(3), 'PRODUCER_FENCED')
+  assertRejected(check(-1), 'INVALID_REQUEST', /producer_epoch/)
   fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
   fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  refused(check(5), 'INVALID_REQUEST', /feature level 2/)
+  assertRejected(check(5), 'INVALID_REQUEST', /feature level 2/)
 })
 
 test('a group with staged jobs commits no offsets', () => {
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
-  refused(fixture.stage(null, 0, at(2, 0, 1)), 'INCONSISTENT_GROUP_PROTOCOL')
+  assertRejected(fixture.stage(null, 0, at(2, 0, 1)), 'INCONSISTENT_GROUP_PROTOCOL')
   ok(fixture.shard.queues.progress('g', topicId(1), 2))
 })

@@ -16,7 +16,7 @@ export class StagedOffsets {
   readonly #producers = new Map<number, readonly StagedTransaction[]>()
   /** The number of transactions that have staged something for each partition. */
   readonly #counts = new PartitionMap<number>()
-  /** Not durable. Transactions that will never commit. Their coordinators are asked for the outcome immediately. */
+  /** Not durable. Transactions that will never commit. Their coordinators are queried immediately. */
   readonly abandoned: Set<string> = new Set()
   readonly #changeListeners = new Set<() => void>()
   #size = 0
@@ -67,10 +67,10 @@ export class StagedOffsets {
     const former = this.get(producerId, producerEpoch)
     const transactions = this.ofProducer(producerId).filter((each) => each !== former)
     if (value === null) this.abandoned.delete(transactionKey({ producerId, producerEpoch }))
-    if (former !== undefined) this.#count(former, -1)
+    if (former !== undefined) this.#adjustCounts(former, -1)
     if (value !== null) {
       const transaction = { producerId, producerEpoch, ...value }
-      this.#count(transaction, 1)
+      this.#adjustCounts(transaction, 1)
       transactions.push(transaction)
       transactions.sort((left, right) => left.producerEpoch - right.producerEpoch)
     }
@@ -127,11 +127,11 @@ export class StagedOffsets {
     return { type: 'staged-offsets', groupId: this.#groupId, producerId, producerEpoch, value }
   }
 
-  #count(transaction: StagedTransaction, by: 1 | -1): void {
-    this.#size += by
-    this.#stateBytes += by * bytesOf.staged(this.#groupId, transaction)
+  #adjustCounts(transaction: StagedTransaction, sign: 1 | -1): void {
+    this.#size += sign
+    this.#stateBytes += sign * bytesOf.staged(this.#groupId, transaction)
     for (const { topicId, partition } of [...transaction.offsets, ...(transaction.jobs ?? [])]) {
-      const count = (this.#counts.get(topicId, partition) ?? 0) + by
+      const count = (this.#counts.get(topicId, partition) ?? 0) + sign
       if (count === 0) this.#counts.delete(topicId, partition)
       else this.#counts.set(topicId, partition, count)
     }

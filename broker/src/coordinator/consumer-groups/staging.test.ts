@@ -5,7 +5,7 @@ import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import { STAGED_TRANSACTIONS_MAX } from './group-limits.ts'
 import { GroupShard } from './group-shard.ts'
 import type { MemberIdentity } from './group-types.ts'
-import { at, ok, parts, refused, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, at, ok, parts, ShardFixture, topic, topicId } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 4)
 const CLICKS = topic('clicks', 2, 2)
@@ -41,8 +41,8 @@ test('staged offsets are invisible until the transaction is committed', () => {
   assert.equal(staged.records.length, 1)
   assert.equal(offsetOf(fixture, 0), 5)
   assert.equal(offsetOf(fixture, 1), -1)
-  fixture.pass(10)
-  const records = fixture.end(3, 'commit')
+  fixture.advanceTime(10)
+  const records = fixture.endTransaction(3, 'commit')
   assert.deepEqual(
     records.map(({ type }) => type),
     ['offset', 'offset', 'staged-offsets'],
@@ -56,16 +56,19 @@ test('an abort discards staged offsets, and a group that has no other state', ()
   const fixture = new ShardFixture([ORDERS])
   ok(fixture.stage(null, 0, at(1, 0, 10)))
   assert.deepEqual([fixture.shard.groupCount, fixture.state], [1, 'gone'], 'the group is kept, and not listed')
-  fixture.end(0, 'abort')
+  fixture.endTransaction(0, 'abort')
   assert.equal(fixture.shard.groupCount, 0)
   assert.equal(fixture.shard.stateBytes, 0)
 })
 
 test('staged offsets are validated like regular commits', () => {
   const { fixture, caller } = withMember()
-  refused(fixture.stage(null, 0, at(1, 0, 1)), 'GROUP_NOT_EMPTY')
-  refused(fixture.stage({ memberId: 'x', memberEpoch: 1 }, 0, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
-  refused(fixture.stage({ ...caller, memberEpoch: caller.memberEpoch + 1 }, 0, at(1, 0, 1)), 'FENCED_MEMBER_EPOCH')
+  assertRejected(fixture.stage(null, 0, at(1, 0, 1)), 'GROUP_NOT_EMPTY')
+  assertRejected(fixture.stage({ memberId: 'x', memberEpoch: 1 }, 0, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
+  assertRejected(
+    fixture.stage({ ...caller, memberEpoch: caller.memberEpoch + 1 }, 0, at(1, 0, 1)),
+    'FENCED_MEMBER_EPOCH',
+  )
   const large = { metadata: 'x'.repeat(4097) }
   const { response } = ok(
     fixture.stage(caller, 0, at(2, 0, 1), at(9, 0, 1), at(1, 0, 1, large), at(1, 0, -1), at(1, 1, 4)),
@@ -74,7 +77,7 @@ test('staged offsets are validated like regular commits', () => {
     response.map(({ error }) => error?.code ?? 'ok'),
     ['PARTITION_NOT_OWNED', 'UNKNOWN_TOPIC_OR_PARTITION', 'OFFSET_METADATA_TOO_LARGE', 'INVALID_REQUEST', 'ok'],
   )
-  fixture.end(0, 'commit')
+  fixture.endTransaction(0, 'commit')
   assert.deepEqual(
     [0, 1].map((partition) => offsetOf(fixture, partition)),
     [-1, 4],
@@ -83,10 +86,10 @@ test('staged offsets are validated like regular commits', () => {
 
 test('the producer id and epoch of a transaction must be in range', () => {
   const { fixture, caller } = withMember()
-  refused(fixture.stage(caller, -1, at(1, 0, 1)), 'INVALID_REQUEST', /producer_epoch is -1/)
-  refused(fixture.stage(caller, TRANSACTION_EPOCH_MAX + 1, at(1, 0, 1)), 'INVALID_REQUEST')
+  assertRejected(fixture.stage(caller, -1, at(1, 0, 1)), 'INVALID_REQUEST', /producer_epoch is -1/)
+  assertRejected(fixture.stage(caller, TRANSACTION_EPOCH_MAX + 1, at(1, 0, 1)), 'INVALID_REQUEST')
   ok(fixture.stage(caller, TRANSACTION_EPOCH_MAX, at(1, 0, 1)))
-  fixture.end(TRANSACTION_EPOCH_MAX, 'commit')
+  fixture.endTransaction(TRANSACTION_EPOCH_MAX, 'commit')
   assert.equal(offsetOf(fixture, 0), 1)
 })
 
@@ -97,7 +100,7 @@ test('later offsets of a transaction replace earlier ones; a request that comes 
   const { records, response } = ok(fixture.stage(caller, 0, at(1, 0, 10)))
   assert.deepEqual(records, [])
   assert.equal(response[0]!.offset, 12)
-  fixture.end(0, 'commit')
+  fixture.endTransaction(0, 'commit')
   assert.deepEqual(
     [0, 1, 2].map((partition) => offsetOf(fixture, partition)),
     [12, 10, 3],
@@ -109,7 +112,7 @@ test('the higher offset of a commit and a transaction wins, in either order', ()
   ok(fixture.stage(caller, 0, at(1, 0, 10), at(1, 1, 10)))
   ok(fixture.commit(caller, at(1, 0, 15), at(1, 1, 5)))
   assert.equal(offsetOf(fixture, 1), 5)
-  fixture.end(0, 'commit')
+  fixture.endTransaction(0, 'commit')
   assert.deepEqual(
     [0, 1].map((partition) => offsetOf(fixture, partition)),
     [15, 10],
@@ -124,15 +127,15 @@ test('an end marker leaves a later transaction open, and aborts an earlier one',
   ok(fixture.stage(caller, 4, at(1, 0, 10)))
   ok(fixture.stage(caller, 5, at(1, 1, 20)))
   ok(fixture.stage(caller, 6, at(1, 2, 30)))
-  assert.deepEqual(fixture.end(3, 'commit'), [])
-  fixture.end(5, 'commit')
+  assert.deepEqual(fixture.endTransaction(3, 'commit'), [])
+  fixture.endTransaction(5, 'commit')
   assert.deepEqual(
     [0, 1, 2].map((partition) => offsetOf(fixture, partition)),
     [-1, 20, -1],
   )
-  assert.deepEqual(fixture.end(5, 'commit'), [], 'the end is repeated')
-  assert.deepEqual(fixture.end(4, 'abort'), [], 'an end comes late')
-  fixture.end(6, 'commit')
+  assert.deepEqual(fixture.endTransaction(5, 'commit'), [], 'the end is repeated')
+  assert.deepEqual(fixture.endTransaction(4, 'abort'), [], 'an end comes late')
+  fixture.endTransaction(6, 'commit')
   assert.equal(offsetOf(fixture, 2), 30)
   assert.deepEqual(ok(fixture.shard.offsets.endStaged('nobody', 7, 1, 'commit', fixture.nowMs)).records, [])
 })
@@ -147,7 +150,7 @@ test('an end marker of another producer changes nothing', () => {
 test('a request of an earlier transaction is refused once a later one has staged offsets', () => {
   const { fixture, caller } = withMember()
   ok(fixture.stage(caller, 5, at(1, 0, 10)))
-  refused(fixture.stage(caller, 4, at(1, 1, 10)), 'PRODUCER_FENCED')
+  assertRejected(fixture.stage(caller, 4, at(1, 1, 10)), 'PRODUCER_FENCED')
 })
 
 test('a stable fetch reports offsets that a transaction may still change', () => {
@@ -160,11 +163,11 @@ test('a stable fetch reports offsets that a transaction may still change', () =>
   const stop = fixture.shard.offsets.onStagedEnd('g', () => changeCount++)
   ok(fixture.stage(caller, 1, at(1, 3, 10)))
   assert.equal(changeCount, 0)
-  fixture.end(0, 'abort')
+  fixture.endTransaction(0, 'abort')
   assert.equal(changeCount, 1)
   assert.deepEqual(stable(fixture, 0, 1, 2, 3), [5, 5, -1, 'UNSTABLE_OFFSET_COMMIT'])
   stop()
-  fixture.end(1, 'commit')
+  fixture.endTransaction(1, 'commit')
   assert.equal(changeCount, 1)
   assert.deepEqual(stable(fixture, 3), [10])
 })
@@ -174,9 +177,9 @@ test('open transactions are listed with their age, and whether their member is g
   const listed = () => fixture.shard.offsets.staged(fixture.nowMs).map(({ ageMs, isAbandoned }) => [ageMs, isAbandoned])
   assert.deepEqual(listed(), [])
   ok(fixture.stage(caller, 2, at(1, 0, 10)))
-  fixture.pass(2000)
+  fixture.advanceTime(2000)
   ok(fixture.stage(caller, 2, at(1, 0, 11), at(1, 1, 11)))
-  fixture.pass(500)
+  fixture.advanceTime(500)
   const open = { groupId: 'g', producerId: 7, producerEpoch: 2 }
   assert.deepEqual(fixture.shard.offsets.staged(fixture.nowMs), [{ ...open, ageMs: 2500, isAbandoned: false }])
   fixture.failOver()
@@ -185,7 +188,7 @@ test('open transactions are listed with their age, and whether their member is g
   assert.deepEqual(listed(), [[2500, true]])
   fixture.failOver()
   assert.deepEqual(listed(), [[2500, true]])
-  fixture.end(2, 'commit')
+  fixture.endTransaction(2, 'commit')
   assert.deepEqual(listed(), [])
   assert.equal(offsetOf(fixture, 0), 11)
   ok(fixture.stage(null, 3, at(1, 0, 20)))
@@ -197,11 +200,11 @@ test('a transaction is abandoned when its member times out or leaves temporarily
   const isAbandoned = () => fixture.shard.offsets.staged(fixture.nowMs)[0]?.isAbandoned
   const { memberEpoch } = fixture.join('a', ['orders'], {}, 'instance')
   ok(fixture.stage({ memberId: 'a', memberEpoch }, 0, at(1, 0, 10)))
-  fixture.pass(44_999)
+  fixture.advanceTime(44_999)
   assert.equal(isAbandoned(), false)
-  fixture.pass(1)
+  fixture.advanceTime(1)
   assert.equal(isAbandoned(), true)
-  fixture.end(0, 'abort')
+  fixture.endTransaction(0, 'abort')
   const again = fixture.join('b', ['orders'], {}, 'instance')
   ok(fixture.stage({ memberId: 'b', memberEpoch: again.memberEpoch }, 1, at(1, 0, 10)))
   fixture.leave('b', -2)
@@ -214,11 +217,11 @@ test('the log and its checkpoint keep staged offsets, also when only a part of a
   fixture.failOver([...fixture.shard.checkpoint()])
   assert.deepEqual(stable(fixture, 0, 1), ['UNSTABLE_OFFSET_COMMIT', 'UNSTABLE_OFFSET_COMMIT'])
   const before = [...fixture.log]
-  const records = fixture.end(0, 'commit')
+  const records = fixture.endTransaction(0, 'commit')
   for (let written = 0; written < records.length; written++) {
     fixture.failOver([...before, ...records.slice(0, written)])
     assert.deepEqual(stable(fixture, 0, 1), ['UNSTABLE_OFFSET_COMMIT', 'UNSTABLE_OFFSET_COMMIT'])
-    fixture.end(0, 'commit')
+    fixture.endTransaction(0, 'commit')
     assert.deepEqual(stable(fixture, 0, 1), [10, 20])
   }
 })
@@ -231,7 +234,7 @@ test('a reset or deletion overrides staged offsets', () => {
   ok(fixture.shard.offsets.delete('g', parts(1, 1, 2), fixture.nowMs))
   fixture.shard.checkInvariants()
   assert.deepEqual(stable(fixture, 0, 1, 2, 3), [2, -1, -1, 'UNSTABLE_OFFSET_COMMIT'])
-  fixture.end(0, 'commit')
+  fixture.endTransaction(0, 'commit')
   assert.deepEqual(stable(fixture, 0, 1, 2, 3), [2, -1, -1, 10])
 })
 
@@ -246,7 +249,7 @@ test('staged offsets are deleted with their group or topic', () => {
   )
   ok(fixture.shard.deleteGroup('g', fixture.nowMs))
   assert.equal(fixture.shard.groupCount, 0)
-  assert.deepEqual(fixture.end(0, 'commit'), [])
+  assert.deepEqual(fixture.endTransaction(0, 'commit'), [])
   assert.equal(offsetOf(fixture, 0, 2), -1)
 })
 
@@ -256,7 +259,7 @@ test('staged offsets of a topic unknown to a new coordinator are kept until its 
   const { topics } = fixture
   fixture.topics = { ...topics, byId: new Map([...topics.byId].filter(([id]) => id === topicId(2))) }
   fixture.failOver()
-  fixture.pass(3_600_000)
+  fixture.advanceTime(3_600_000)
   assert.equal(stable(fixture).length, 2)
   fixture.dropUnknownTopics()
   assert.equal(stable(fixture).length, 1)
@@ -266,26 +269,26 @@ test('a group does not expire while a transaction may commit offsets in it', () 
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   ok(fixture.commit(null, at(1, 0, 5)))
   ok(fixture.stage(null, 0, at(1, 1, 10)))
-  fixture.pass(100_000)
+  fixture.advanceTime(100_000)
   assert.equal(offsetOf(fixture, 0), 5)
-  fixture.end(0, 'commit')
-  fixture.pass(99_999)
+  fixture.endTransaction(0, 'commit')
+  fixture.advanceTime(99_999)
   assert.equal(offsetOf(fixture, 1), 10)
-  fixture.pass(1)
+  fixture.advanceTime(1)
   assert.equal(fixture.shard.groupCount, 0)
 })
 
 test('the number and size of open transactions in a group are limited', () => {
   const fixture = new ShardFixture([topic('wide', 3, 2000)])
   const commits = Array.from({ length: 2000 }, (_, partition) => at(3, partition, 1, { metadata: 'x'.repeat(1000) }))
-  refused(fixture.stage(null, 0, ...commits), 'INVALID_REQUEST', /take \d+ bytes; the limit is 1048576/)
+  assertRejected(fixture.stage(null, 0, ...commits), 'INVALID_REQUEST', /take \d+ bytes; the limit is 1048576/)
   assert.equal(fixture.shard.groupCount, 0)
   const stage = (producerId: number) => {
     const transaction = { producerId, producerEpoch: 0 }
     return fixture.shard.offsets.commit('g', null, [at(3, 0, 1)], fixture.nowMs, transaction)
   }
   for (let producerId = 0; producerId < STAGED_TRANSACTIONS_MAX; producerId++) ok(stage(producerId))
-  refused(stage(STAGED_TRANSACTIONS_MAX), 'OVERLOADED', /10001 open transactions/)
+  assertRejected(stage(STAGED_TRANSACTIONS_MAX), 'OVERLOADED', /10001 open transactions/)
   ok(stage(0))
   ok(fixture.shard.offsets.endStaged('g', 0, 1, 'abort', fixture.nowMs))
   ok(stage(STAGED_TRANSACTIONS_MAX))
@@ -295,19 +298,19 @@ test('nothing is staged below the required feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
   fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
-  refused(fixture.stage(null, 0, at(1, 0, 10)), 'INVALID_REQUEST', /feature level 2/)
+  assertRejected(fixture.stage(null, 0, at(1, 0, 10)), 'INVALID_REQUEST', /feature level 2/)
   ok(fixture.commit(null, at(1, 0, 10)))
 })
 
 test('a group with staged offsets cannot work on a queue', () => {
   const fixture = new ShardFixture([ORDERS])
   ok(fixture.stage(null, 0, at(1, 0, 10)))
-  refused(fixture.shard.queues.progress('g', topicId(1), 4), 'INCONSISTENT_GROUP_PROTOCOL')
+  assertRejected(fixture.shard.queues.progress('g', topicId(1), 4), 'INCONSISTENT_GROUP_PROTOCOL')
 })
 
 test('a partition that is staged twice in one request has the later offset', () => {
   const { fixture, caller } = withMember()
   ok(fixture.stage(caller, 0, at(1, 0, 10), at(1, 0, 11)))
-  fixture.end(0, 'commit')
+  fixture.endTransaction(0, 'commit')
   assert.equal(offsetOf(fixture, 0), 11)
 })

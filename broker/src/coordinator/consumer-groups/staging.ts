@@ -26,7 +26,7 @@ import { STAGED_BYTES_MAX, STAGED_TRANSACTIONS_MAX, TRANSACTION_BYTES_MAX } from
 import type { StagedOffset, StagedValue } from './group-records.ts'
 import type { CommittedOffset, OffsetCommit, StagedListing } from './group-types.ts'
 import type { Member } from './member.ts'
-import { answer, type CommitCheck, checkMemberCommit, fetch, isChange } from './offsets.ts'
+import { answer, type CommitCheck, checkMemberCommit, fetch, shouldWriteCommit } from './offsets.ts'
 import { PartitionMap } from './partition-map.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { bytesOf } from './record-bytes.ts'
@@ -69,7 +69,7 @@ export function stage(
     if (commitError !== null) return answer(topicId, partition, committed.get(topicId, partition), commitError)
     const former = staged.get(topicId, partition)?.value
     const existing = former ?? committed.get(topicId, partition)
-    if (mayRewind || existing === undefined || isChange(existing, each, member)) {
+    if (mayRewind || existing === undefined || shouldWriteCommit(existing, each, member)) {
       const value = { ...rest, committedAtMs: former?.committedAtMs ?? nowMs }
       staged.set(topicId, partition, { topicId, partition, value, ...(mayRewind && { mayRewind }) })
       isChanged = true
@@ -81,8 +81,8 @@ export function stage(
   if (!isChanged) return results
   const offsets = Array.from(staged, ([, , each]) => each)
   const value = { offsets, memberId }
-  const overLimit = checkStagedLimits(group, transaction, value)
-  if (overLimit !== null) return overLimit
+  const limitError = checkStagedLimits(group, transaction, value)
+  if (limitError !== null) return limitError
   pending.put({ type: 'staged-offsets', groupId, producerId, producerEpoch, value })
   return results
 }
@@ -101,7 +101,7 @@ export function endStaged(pending: PendingRecords, producerId: number, raisedEpo
     if (outcome === 'commit' && producerEpoch === raisedEpoch - 1) {
       for (const { topicId, partition, value, mayRewind } of offsets) {
         const former = group.offsets.get(topicId, partition)
-        if (!mayRewind && former !== undefined && !isChange(former, value, null)) continue
+        if (!mayRewind && former !== undefined && !shouldWriteCommit(former, value, null)) continue
         // The producer's next transaction has staged its offsets after these, so it may still replace them.
         for (const record of group.staged?.rewindCancellations(topicId, partition, producerId) ?? [])
           pending.put(record)
@@ -112,16 +112,17 @@ export function endStaged(pending: PendingRecords, producerId: number, raisedEpo
   }
 }
 
-/** As {@link fetch}, but offsets that a transaction may still change have the error UNSTABLE_OFFSET_COMMIT. */
+/** Like {@link fetch}, but offsets that a transaction may still change have the error UNSTABLE_OFFSET_COMMIT. */
 export function fetchStable(group: Group, partitions: Assignment | null): readonly CommittedOffset[] {
   const { staged } = group
   const offsets = fetch(group, partitions)
   if (staged === null) return offsets
-  if (partitions !== null) return offsets.map((each) => (isStaged(staged, each) ? unstable(group, each) : each))
+  if (partitions !== null)
+    return offsets.map((each) => (isStaged(staged, each) ? unstableOffsetResult(group, each) : each))
   const stable = offsets.filter((each) => !isStaged(staged, each))
   return [
     ...stable,
-    ...Array.from(staged.partitions(), ([topicId, partition]) => unstable(group, { topicId, partition })),
+    ...Array.from(staged.partitions(), ([topicId, partition]) => unstableOffsetResult(group, { topicId, partition })),
   ]
 }
 
@@ -145,7 +146,7 @@ function isStaged(staged: StagedOffsets, { topicId, partition }: TopicPartition)
   return staged.has(topicId, partition)
 }
 
-function unstable({ groupId }: Group, { topicId, partition }: TopicPartition): CommittedOffset {
+function unstableOffsetResult({ groupId }: Group, { topicId, partition }: TopicPartition): CommittedOffset {
   const text = `group ${groupId} has a pending transactional offset commit for partition ${partition}`
   return answer(topicId, partition, undefined, StratalogError.answer('UNSTABLE_OFFSET_COMMIT', text, { partition }))
 }
@@ -172,7 +173,7 @@ function checkNewest({ staged }: Group, { producerId, producerEpoch }: Transacti
 }
 
 /**
- * Errors: INVALID_REQUEST, OVERLOADED.
+ * Checks the limits on staged state, per transaction and per group. Errors: INVALID_REQUEST, OVERLOADED.
  * @param value the transaction's staged state after the request.
  */
 export function checkStagedLimits(

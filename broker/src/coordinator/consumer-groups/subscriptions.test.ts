@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EMPTY_ASSIGNMENT, partitionCount } from './assignment.ts'
 import type { Subscription } from './group-types.ts'
-import { ok, parts, refused, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
+import { assertRejected, ok, parts, ShardFixture, subscribe, topic, topicId } from './test/shard-fixture.ts'
 
 const ORDERS = topic('orders', 1, 2)
 
@@ -58,7 +58,7 @@ test('a new subscription moves partitions immediately', () => {
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 1)])
   const a = fixture.join('a', ['orders'])
   const subscription = subscribe(['clicks'])
-  const { response } = ok(fixture.beat('a', { memberEpoch: a.memberEpoch, subscription, owned: parts(1, 0, 1) }))
+  const { response } = ok(fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription, owned: parts(1, 0, 1) }))
   assert.deepEqual(response.assignment, parts(2, 0))
   fixture.stay('a', response.memberEpoch, parts(2, 0))
   assert.equal(fixture.state, 'stable')
@@ -75,10 +75,10 @@ for (const [pattern, why] of [
   test(`the pattern ${pattern.slice(0, 30)} is refused`, () => {
     const fixture = new ShardFixture([ORDERS])
     const subscription = subscribe([], { topicPattern: pattern })
-    refused(fixture.beat('a', { subscription }), 'INVALID_REGULAR_EXPRESSION', why)
+    assertRejected(fixture.heartbeat('a', { subscription }), 'INVALID_REGULAR_EXPRESSION', why)
     assert.equal(fixture.shard.groupCount, 0)
     const a = fixture.join('a', ['orders'])
-    refused(fixture.beat('a', { memberEpoch: a.memberEpoch, subscription }), 'INVALID_REGULAR_EXPRESSION')
+    assertRejected(fixture.heartbeat('a', { memberEpoch: a.memberEpoch, subscription }), 'INVALID_REGULAR_EXPRESSION')
     assert.equal(fixture.describe().members[0]!.subscription.topicPattern, '')
   })
 }
@@ -93,8 +93,8 @@ test('a pattern that backtracks indefinitely in other engines is matched in line
 test('ten thousand topics can be subscribed to, one more cannot', () => {
   const names = Array.from({ length: 10_001 }, (_, i) => `topic-${String(i).padStart(5, '0')}`)
   const fixture = new ShardFixture(names.slice(0, 10_000).map((name, i) => topic(name, i + 1, 1)))
-  refused(
-    fixture.beat('a', { subscription: subscribe(names) }),
+  assertRejected(
+    fixture.heartbeat('a', { subscription: subscribe(names) }),
     'INVALID_REQUEST',
     /topics has 10001 names; the limit is 10000/,
   )
@@ -120,11 +120,14 @@ test('subscription fields are validated', () => {
     [{ topics: Array.from({ length: 3000 }, (_, i) => `${'x'.repeat(200)}${i}`) }, /characters in total/],
   ]
   for (const [more, message] of tooMuch) {
-    refused(fixture.beat('a', { subscription: subscribe(['orders'], more) }), 'INVALID_REQUEST', message)
+    assertRejected(fixture.heartbeat('a', { subscription: subscribe(['orders'], more) }), 'INVALID_REQUEST', message)
   }
-  refused(fixture.beat('a', { subscription: subscribe(['x'.repeat(250)]) }), 'INVALID_TOPIC')
-  refused(fixture.beat('a', { subscription: subscribe(['orders'], { assignor: 'best' }) }), 'UNSUPPORTED_ASSIGNOR')
-  refused(fixture.beat('a'), 'INVALID_REQUEST', /must specify its subscription/)
+  assertRejected(fixture.heartbeat('a', { subscription: subscribe(['x'.repeat(250)]) }), 'INVALID_TOPIC')
+  assertRejected(
+    fixture.heartbeat('a', { subscription: subscribe(['orders'], { assignor: 'best' }) }),
+    'UNSUPPORTED_ASSIGNOR',
+  )
+  assertRejected(fixture.heartbeat('a'), 'INVALID_REQUEST', /must specify its subscription/)
   assert.equal(fixture.shard.groupCount, 0)
 })
 

@@ -33,12 +33,13 @@ export function resolveSubscriptions(
 }
 
 export function isSubscribed(members: Iterable<Member>, name: string, patterns: TopicPatterns): boolean {
-  let checked: MemberValue | null = null
+  let lastChecked: MemberValue | null = null
   for (const { value } of members) {
-    if (checked !== null && checked.topics === value.topics && checked.topicPattern === value.topicPattern) continue
-    checked = value
+    if (lastChecked !== null && lastChecked.topics === value.topics && lastChecked.topicPattern === value.topicPattern)
+      continue
+    lastChecked = value
     if (value.topicPattern !== null && patterns.matches(value.topicPattern).has(name)) return true
-    if (includes(value.topics, name)) return true
+    if (sortedIncludes(value.topics, name)) return true
   }
   return false
 }
@@ -64,7 +65,7 @@ function resolve(
   return list
 }
 
-function includes(names: readonly string[], name: string): boolean {
+function sortedIncludes(names: readonly string[], name: string): boolean {
   let low = 0
   let high = names.length - 1
   while (low <= high) {

@@ -20,10 +20,10 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
   const { group, context, nowMs } = pending
   const { groupId } = group
   const { topics } = context
-  group.isRetargetDue = topics.version < group.value.topicsVersion
+  group.needsTargetUpdate = topics.version < group.value.topicsVersion
   const assignor = mostRequested(requestedAssignors(group), context.config.assignor)
   let isChanged = isMembershipChanged
-  if (!group.isRetargetDue) {
+  if (!group.needsTargetUpdate) {
     for (const [member, partitions] of targetsOf(group, assignor, context)) {
       if (sameAssignment(member.target, partitions)) continue
       pending.put({ type: 'target', groupId, memberId: member.memberId, value: { partitions } })
@@ -37,7 +37,7 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
     groupId,
     value: {
       epoch,
-      targetEpoch: group.isRetargetDue ? group.value.targetEpoch : epoch,
+      targetEpoch: group.needsTargetUpdate ? group.value.targetEpoch : epoch,
       assignor,
       topicsVersion: Math.max(topics.version, group.value.topicsVersion),
       emptySinceMs: group.members.size === 0 ? nowMs : null,

@@ -8,7 +8,7 @@ import { messageOf, StratalogError } from '@stratalog/proto'
 import type { RE2JS } from 're2js'
 import { isMatchable, type TopicCatalog, type TopicSummary, type TopicsDelta } from './topic-catalog.ts'
 
-/** Falls back to `__filename` because a CommonJS bundle has no `import.meta.url`. */
+/** A `require` for lazy loading. It falls back to `__filename`, because a CommonJS bundle has no `import.meta.url`. */
 const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Above this number of patterns the cache is cleared, and patterns are matched again on demand. */
@@ -52,7 +52,7 @@ export class TopicPatterns {
   #entryOf(pattern: string): Entry | StratalogError {
     const known = this.#entries.get(pattern)
     if (known !== undefined) return known
-    const expression = compiled(pattern)
+    const expression = compilePattern(pattern)
     if (expression instanceof StratalogError) return expression
     const names = new Set<string>()
     for (const topic of this.#topics.byName.values()) if (isMatch(expression, topic)) names.add(topic.name)
@@ -67,19 +67,19 @@ export class TopicPatterns {
   }
 }
 
-/** An internal topic matches only a pattern that spells out its name, so that `.*` does not subscribe to it. */
+/** Whether the pattern matches. It must spell out an internal topic's name, so that `.*` does not subscribe to one. */
 function isMatch(expression: RE2JS, topic: TopicSummary): boolean {
   return (isMatchable(topic) || expression.pattern().includes(topic.name)) && expression.testExact(topic.name)
 }
 
-function compiled(pattern: string): RE2JS | StratalogError {
+function compilePattern(pattern: string): RE2JS | StratalogError {
   try {
     // Loaded lazily, because few clusters use patterns and the library takes 2.5 MB.
     const re2 = load('re2js') as typeof import('re2js')
     return re2.RE2JS.compile(pattern)
   } catch (cause) {
-    const why = messageOf(cause)
-    const text = `topic_pattern ${JSON.stringify(pattern)}: ${why}`
+    const reason = messageOf(cause)
+    const text = `topic_pattern ${JSON.stringify(pattern)}: ${reason}`
     return new StratalogError('INVALID_REGULAR_EXPRESSION', text, { cause, metadata: { field: 'topic_pattern' } })
   }
 }

@@ -6,7 +6,7 @@
  *   command -> GroupShard (updated immediately) -> records -> log -> committed -> response
  * ```
  * The in-memory state is ahead of the committed log, so every response waits for all earlier records to commit, even if
- * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
+ * its request wrote none. If a batch fails, the caller discards the whole state (`onFailed`).
  *
  * A heartbeat with nothing to report is parked: its response is delayed until its member's state changes or its
  * deadline passes. A rebalance therefore does not wait for the next heartbeat interval. JoinGroup and SyncGroup
@@ -88,7 +88,7 @@ export interface ActiveCoordinatorOptions {
    * broker process belong to an earlier run, and are removed.
    */
   readonly isFirstTerm?: boolean
-  /** See CheckpointWriter. */
+  /** Minimum log growth between checkpoints; see CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** Called once if a batch was not committed, which invalidates the in-memory state. */
   readonly onFailed: (error: StratalogError) => void
@@ -126,7 +126,7 @@ export class ActiveCoordinator {
   /** The pending {@link whenApplied} calls, sorted by end offset. */
   readonly #appliedWaits: Array<{ readonly endOffset: number; readonly resolve: () => void }> = []
   #appliedEnd: number
-  #isOver = false
+  #hasEnded = false
   #cancelRetry: (() => void) | null = null
   readonly #endListeners = new Set<(error: StratalogError) => void>()
   readonly #recordListeners: ((records: readonly GroupRecord[]) => void)[] = []
@@ -153,14 +153,15 @@ export class ActiveCoordinator {
     })
     this.#tickDueMs = this.#time.nowMs() + TICK_MS
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
-    this.#apply(shard.becomeLeader(topics, this.#time.nowMs()))
-    if (options.isFirstTerm) this.#apply(shard.removeMembersAt(IN_PROCESS_ADDRESS, this.#time.nowMs()))
+    this.#commitChanges(shard.becomeLeader(topics, this.#time.nowMs()))
+    if (options.isFirstTerm) this.#commitChanges(shard.removeMembersAt(IN_PROCESS_ADDRESS, this.#time.nowMs()))
     if (shard.hasUnknownTopics()) this.#dropDeletedTopics()
   }
 
   /**
-   * Resolves when the command's records and all earlier ones are committed. Members whose sessions have expired since
-   * the last tick are removed first. Errors: the command's, OVERLOADED, those of {@link end}.
+   * Runs a command, and resolves when its records and all earlier ones are committed. Members whose sessions have
+   * expired since the last tick are removed first.
+   * Errors: any error of the command, OVERLOADED, or the error passed to {@link end}.
    */
   async run<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
     this.#checkOverload()
@@ -171,19 +172,19 @@ export class ActiveCoordinator {
   }
 
   /** Collects appended records into one commit until the returned function is called. */
-  gather(): () => void {
-    return this.#appender.gather()
+  beginBatch(): () => void {
+    return this.#appender.deferFlush()
   }
 
   /**
    * Handles a heartbeat. With nothing to report, it is parked for up to `maxWaitMs`. An earlier parked heartbeat of
-   * the same member is completed first. Errors: those of {@link run}.
+   * the same member is completed first. Errors: see {@link run}.
    */
   async heartbeat(request: HeartbeatRequest, { maxWaitMs, onGone }: HeartbeatWait): Promise<HeartbeatResponse> {
     this.#checkOverload()
     const { groupId, memberId } = request
-    const former = this.#parked.take(groupId, memberId)
-    former?.answer(responseAfterCommit(former.executed))
+    const earlierHeartbeat = this.#parked.take(groupId, memberId)
+    earlierHeartbeat?.answer(responseAfterCommit(earlierHeartbeat.executed))
     const arrivedMs = this.#time.nowMs()
     const executed = this.#execute(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs))
     const { outcome } = executed
@@ -192,19 +193,19 @@ export class ActiveCoordinator {
     // If the commit fails, `end` fails all parked heartbeats.
     executed.committed.catch(() => undefined)
     if (this.#parkingError !== null) throw this.#parkingError
-    return await new Promise((response) => {
+    return await new Promise((respond) => {
       const deadlineMs = arrivedMs + waitMs
-      const parked = { groupId, memberId, deadlineMs, request, arrivedMs, executed, answer: response }
+      const parked = { groupId, memberId, deadlineMs, request, arrivedMs, executed, answer: respond }
       this.#parked.put(parked)
       onGone(() => {
         // No client reads this response, but the promise must settle.
-        if (this.#parked.remove(parked)) response(responseAfterCommit(executed))
+        if (this.#parked.remove(parked)) respond(responseAfterCommit(executed))
       })
     })
   }
 
   /**
-   * Responds when all members have joined or timed out. Errors: those of {@link run}.
+   * Handles JoinGroup, and resolves when all members have joined or timed out. Errors: see {@link run}.
    * @param onGone see HeartbeatWait.
    */
   join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinResponse> {
@@ -212,7 +213,7 @@ export class ActiveCoordinator {
     const onWaiting = (requestId: number): void => {
       onGone(() => {
         if (this.#parkingError !== null) return
-        const abandoned = this.#execute(groupId, (shard, nowMs) => shard.classic.abandon(groupId, requestId, nowMs))
+        const abandoned = this.#execute(groupId, (shard, nowMs) => shard.classic.abandonJoin(groupId, requestId, nowMs))
         abandoned.committed.catch(() => undefined)
       })
     }
@@ -222,7 +223,7 @@ export class ActiveCoordinator {
     return this.#runClassicRequest(groupId, join, onWaiting) as Promise<JoinResponse>
   }
 
-  /** Responds when the group's leader has assigned the partitions. Errors: those of {@link run}. */
+  /** Handles SyncGroup, and resolves when the group's leader has assigned the partitions. Errors: see {@link run}. */
   sync(request: ClassicSync): Promise<SyncResponse> {
     const sync = (requestId: number): ShardCommand<null> => {
       return (shard, nowMs) => shard.classic.sync(request, requestId, nowMs)
@@ -267,27 +268,27 @@ export class ActiveCoordinator {
     return this.#options.store
   }
 
-  /** See GroupShard. */
+  /** The first unfinished job of each group on a topic, by partition; see GroupShard. */
   queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
-    return this.#options.shard.queueStarts(topicId, partitionCount)
+    return this.#options.shard.firstOpenOffsets(topicId, partitionCount)
   }
 
   /**
-   * See GroupShard.
+   * The positions of queue groups; see GroupShard.
    * @param nowMs the wall-clock time.
    */
   queuePositions(groupId: string | null, nowMs: number): readonly QueuePosition[] {
     return this.#options.shard.queuePositions(groupId, nowMs)
   }
 
-  /** Null for an invalid group id. */
+  /** Returns a group's own settings; null for an invalid group id. */
   settingsOf(groupId: string): Readonly<Record<string, string>> | null {
     const settings = this.#options.shard.queues.settings(groupId)
     return settings instanceof StratalogError ? null : settings
   }
 
   controlsOf(groupId: string, topicId: string): GroupControls {
-    return this.#options.shard.controls.of(groupId, topicId)
+    return this.#options.shard.controls.get(groupId, topicId)
   }
 
   /** Calls `listener` with the records of each command when they are appended, before they are committed. */
@@ -304,7 +305,7 @@ export class ActiveCoordinator {
   }
 
   topicsChanged(delta: TopicsDelta): void {
-    this.#apply(this.#options.shard.topicsChanged(delta, this.#time.nowMs()))
+    this.#commitChanges(this.#options.shard.topicsChanged(delta, this.#time.nowMs()))
   }
 
   /** Called when more of the log has been applied to the store. */
@@ -319,20 +320,20 @@ export class ActiveCoordinator {
   /** Resolves when all records appended before the call are applied to the store, or when the term ends. */
   whenApplied(): Promise<void> {
     const endOffset = this.#options.log.logEndOffset
-    if (this.#appliedEnd >= endOffset || this.#isOver) return Promise.resolve()
+    if (this.#appliedEnd >= endOffset || this.#hasEnded) return Promise.resolve()
     const applied = new Promise<void>((resolve) => this.#appliedWaits.push({ endOffset, resolve }))
     this.#options.applyUpTo(endOffset)
     return applied
   }
 
-  /** See ReplicatedLog. */
+  /** Calls `confirmed` once a majority has confirmed that this broker leads; see ReplicatedLog. */
   confirmLeadership(confirmed: () => void): void {
     this.#options.log.confirmLeadership(confirmed)
   }
 
-  /** Resolves when a majority has confirmed, after the call, that this broker leads. Errors: those of {@link end}. */
+  /** Resolves when a majority has confirmed, after the call, that this broker leads. Rejects if the term ends first. */
   async whenConfirmed(): Promise<void> {
-    if (this.#isOver) throw new StratalogError('NOT_COORDINATOR')
+    if (this.#hasEnded) throw new StratalogError('NOT_COORDINATOR')
     const { promise, resolve, reject } = withResolvers<void>()
     this.#endListeners.add(reject)
     this.confirmLeadership(resolve)
@@ -346,7 +347,7 @@ export class ActiveCoordinator {
 
   /** Whether the term has ended or the in-memory state was discarded. */
   get isOver(): boolean {
-    return this.#isOver
+    return this.#hasEnded
   }
 
   /** Fails all waiting requests with `error`. */
@@ -355,7 +356,7 @@ export class ActiveCoordinator {
     this.#cancelRetry?.()
     this.#appender.end(error)
     this.endParking(error)
-    this.#isOver = true
+    this.#hasEnded = true
     for (const { resolve } of this.#appliedWaits.splice(0)) resolve()
     for (const listener of this.#endListeners) listener(error)
   }
@@ -370,14 +371,14 @@ export class ActiveCoordinator {
    * in a stale catalog a newly created topic would look like a deleted one.
    */
   #dropDeletedTopics(): void {
-    if (this.#isOver) return
+    if (this.#hasEnded) return
     const { shard, clock, catchUpMetadata } = this.#options
     void catchUpMetadata().then(
       () => {
-        if (!this.#isOver) this.#apply(shard.dropUnknownTopics(this.#time.nowMs()))
+        if (!this.#hasEnded) this.#commitChanges(shard.dropUnknownTopics(this.#time.nowMs()))
       },
       () => {
-        if (!this.#isOver) this.#cancelRetry = clock.schedule(RETRY_MS, () => this.#dropDeletedTopics())
+        if (!this.#hasEnded) this.#cancelRetry = clock.schedule(RETRY_MS, () => this.#dropDeletedTopics())
       },
     )
   }
@@ -395,13 +396,13 @@ export class ActiveCoordinator {
   #applyDueDeadlines(nowMs: number): void {
     const { shard } = this.#options
     const deadlineMs = shard.nextDeadlineMs()
-    if (deadlineMs !== null && deadlineMs <= nowMs) this.#apply(shard.tick(nowMs))
+    if (deadlineMs !== null && deadlineMs <= nowMs) this.#commitChanges(shard.tick(nowMs))
   }
 
   #execute<Response>(groupId: string, command: ShardCommand<Response>): Executed<Response> {
     const result = command(this.#options.shard, this.#time.nowMs())
     if (result instanceof StratalogError) return { outcome: result, committed: this.#appender.append([]) }
-    this.#log(groupId, result.events)
+    this.#logEvents(groupId, result.events)
     this.#countRebalances(result.records)
     this.#checkpoints.appended(result.records)
     // Changes to delayed jobs must commit atomically, or a schedule could be removed without its next run being added.
@@ -423,11 +424,11 @@ export class ActiveCoordinator {
   ): Promise<JoinResponse | SyncResponse> {
     this.#checkOverload()
     if (this.#parkingError !== null) throw this.#parkingError
-    const { requestId, answer: response } = this.#waiting.add()
+    const { requestId, response } = this.#waiting.add()
     const { outcome, committed } = this.#execute(groupId, command(requestId))
     if (outcome instanceof StratalogError) {
       this.#logRejection(groupId, outcome)
-      this.#waiting.answer(requestId, responseAfterCommit<JoinResponse>({ outcome, committed }))
+      this.#waiting.respond(requestId, responseAfterCommit<JoinResponse>({ outcome, committed }))
     } else {
       // If the commit fails, `end` fails all requests.
       committed.catch(() => undefined)
@@ -444,7 +445,7 @@ export class ActiveCoordinator {
 
   #respond(classicResponses: readonly ClassicResponse[] | undefined, committed: Promise<void>): void {
     for (const { requestId, response: outcome } of classicResponses ?? []) {
-      this.#waiting.answer(requestId, responseAfterCommit({ outcome: outcome, committed }))
+      this.#waiting.respond(requestId, responseAfterCommit({ outcome, committed }))
     }
   }
 
@@ -465,9 +466,9 @@ export class ActiveCoordinator {
     throw new StratalogError('OVERLOADED', text)
   }
 
-  #apply(changes: readonly GroupChange[]): void {
+  #commitChanges(changes: readonly GroupChange[]): void {
     for (const { groupId, records, wakes, events, classicResponses } of changes) {
-      this.#log(groupId, events)
+      this.#logEvents(groupId, events)
       this.#countRebalances(records)
       const committed = this.#appender.append(records)
       // If the commit fails, the state is dropped.
@@ -484,7 +485,7 @@ export class ActiveCoordinator {
     for (const { type, value } of records) if (type === 'group' && value !== null) onRebalance()
   }
 
-  #log(group: string, events: readonly string[]): void {
+  #logEvents(group: string, events: readonly string[]): void {
     for (const event of events) this.#options.logger.info({ group }, event)
   }
 }

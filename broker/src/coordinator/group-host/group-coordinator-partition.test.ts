@@ -7,9 +7,9 @@ import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
 import {
   active,
   CHECKPOINT_BYTES,
-  codeOf,
   commit,
-  fetched,
+  errorCodeOf,
+  fetchOffsets,
   join,
   OFFSETS_TOPIC_ID,
   openReplica,
@@ -25,15 +25,15 @@ test('a follower rejects requests; the leader responds once records are committe
   const clock = new ManualClock()
   const leader = await openReplica(cluster, 1, clock)
   const follower = await openReplica(cluster, 2, clock)
-  assert.equal(await codeOf(fetched(leader.partition)), 'NOT_COORDINATOR')
+  assert.equal(await errorCodeOf(fetchOffsets(leader.partition)), 'NOT_COORDINATOR')
   cluster.elect(1)
   await settled()
   cluster.holdsCommits = true
   const answered: string[] = []
   const note = (what: string) => () => answered.push(what)
   const committing = commit(leader.partition, 5).then(note('commit'))
-  const reading = fetched(leader.partition).then(note('read'))
-  const refused = codeOf(
+  const reading = fetchOffsets(leader.partition).then(note('read'))
+  const refused = errorCodeOf(
     active(leader.partition).run('nobody', (shard, nowMs) => shard.deleteGroup('nobody', nowMs)),
   ).then(note('refusal'))
   await settled()
@@ -41,8 +41,8 @@ test('a follower rejects requests; the leader responds once records are committe
   cluster.commit()
   await Promise.all([committing, reading, refused])
   assert.equal(answered.length, 3)
-  assert.deepEqual(await fetched(leader.partition), [5])
-  assert.equal(await codeOf(fetched(follower.partition)), 'NOT_COORDINATOR')
+  assert.deepEqual(await fetchOffsets(leader.partition), [5])
+  assert.equal(await errorCodeOf(fetchOffsets(follower.partition)), 'NOT_COORDINATOR')
 })
 
 for (const isDeleted of [true, false]) {
@@ -64,11 +64,11 @@ for (const isDeleted of [true, false]) {
     await settled()
     await clock.advance(1000)
     assert.equal(attempts.length, 0)
-    assert.deepEqual(await fetched(second.partition), [5])
+    assert.deepEqual(await fetchOffsets(second.partition), [5])
     if (!isDeleted) active(second.partition).topicsChanged(topicsDelta(NO_TOPICS, TOPICS))
     barrier.resolve()
     await settled()
-    assert.deepEqual(await fetched(second.partition), isDeleted ? [] : [5])
+    assert.deepEqual(await fetchOffsets(second.partition), isDeleted ? [] : [5])
   })
 }
 
@@ -83,16 +83,16 @@ test('a failover discards uncommitted records and keeps committed ones', async (
   assert.deepEqual([...assignment!], [[TOPIC_ID, [0, 1]]])
   await commit(first.partition, 5)
   cluster.holdsCommits = true
-  const lost = codeOf(commit(first.partition, 6))
-  const alsoRead = codeOf(fetched(first.partition))
+  const lost = errorCodeOf(commit(first.partition, 6))
+  const alsoRead = errorCodeOf(fetchOffsets(first.partition))
   await settled()
   cluster.holdsCommits = false
   cluster.elect(2)
   assert.equal(await lost, 'NOT_COORDINATOR')
   assert.equal(await alsoRead, 'NOT_COORDINATOR')
   await settled()
-  assert.equal(await codeOf(fetched(first.partition)), 'NOT_COORDINATOR')
-  assert.deepEqual(await fetched(second.partition), [5])
+  assert.equal(await errorCodeOf(fetchOffsets(first.partition)), 'NOT_COORDINATOR')
+  assert.deepEqual(await fetchOffsets(second.partition), [5])
   const description = await active(second.partition).run('g', (shard, nowMs) => {
     const response = shard.describe('g', nowMs)
     return response instanceof StratalogError ? response : { records: [], response, wakes: [], events: [] }
@@ -103,7 +103,7 @@ test('a failover discards uncommitted records and keeps committed ones', async (
   )
   cluster.elect(1)
   await settled()
-  assert.deepEqual(await fetched(first.partition), [5])
+  assert.deepEqual(await fetchOffsets(first.partition), [5])
 })
 
 test('after a rejected batch the groups are reloaded from the committed log', async () => {
@@ -114,23 +114,23 @@ test('after a rejected batch the groups are reloaded from the committed log', as
   await settled()
   await commit(partition, 5)
   cluster.holdsCommits = true
-  const underWay = codeOf(commit(partition, 6))
+  const underWay = errorCodeOf(commit(partition, 6))
   await settled()
-  log.refusal = new StratalogError('DISK_FULL')
-  const refused = codeOf(commit(partition, 7))
+  log.appendFault = new StratalogError('DISK_FULL')
+  const refused = errorCodeOf(commit(partition, 7))
   // It waits briefly for the commit in flight.
   await clock.advance(100)
   assert.equal(await refused, 'DISK_FULL')
   assert.equal(await underWay, 'DISK_FULL')
-  assert.equal(await codeOf(fetched(partition)), 'COORDINATOR_LOAD_IN_PROGRESS', 'it still leads')
+  assert.equal(await errorCodeOf(fetchOffsets(partition)), 'COORDINATOR_LOAD_IN_PROGRESS', 'it still leads')
   assert.deepEqual(warnings, ['group records were not committed; reloading the state'])
-  log.refusal = null
+  log.appendFault = null
   await clock.advance(200)
-  assert.equal(await codeOf(fetched(partition)), 'COORDINATOR_LOAD_IN_PROGRESS')
+  assert.equal(await errorCodeOf(fetchOffsets(partition)), 'COORDINATOR_LOAD_IN_PROGRESS')
   cluster.holdsCommits = false
   cluster.commit()
   await settled()
-  assert.deepEqual(await fetched(partition), [6], 'the write in flight was committed after all')
+  assert.deepEqual(await fetchOffsets(partition), [6], 'the write in flight was committed after all')
 })
 
 test('recovery from a store crash at any point yields the same rows', async () => {
@@ -172,7 +172,7 @@ test('committed records are applied in batches, and immediately for a new leader
   await commit(leader!.partition, 6)
   cluster.elect(2)
   await settled()
-  assert.deepEqual(await fetched(follower!.partition), [6])
+  assert.deepEqual(await fetchOffsets(follower!.partition), [6])
 })
 
 test('rows lost in a crash are rebuilt from the log', async () => {
@@ -297,7 +297,7 @@ test('an invalid record stops the partition and is reported', async () => {
   builder.append({ key: Buffer.from('what'), value: null })
   cluster.append(builder.buildSync())
   await settled()
-  assert.equal(await codeOf(fetched(partition)), 'STORAGE_ERROR')
+  assert.equal(await errorCodeOf(fetchOffsets(partition)), 'STORAGE_ERROR')
   assert.match(partition.problem!, /the group coordinator of __consumer_offsets-0 has failed/)
   assert.deepEqual(warnings, ['the group coordinator of a partition has failed permanently'])
 })
@@ -313,9 +313,9 @@ test('a temporary disk read error loses no groups', async () => {
   await commit(first.partition, 5)
   cluster.elect(2)
   await clock.advance(5000)
-  assert.equal(await codeOf(fetched(second.partition)), 'COORDINATOR_LOAD_IN_PROGRESS')
+  assert.equal(await errorCodeOf(fetchOffsets(second.partition)), 'COORDINATOR_LOAD_IN_PROGRESS')
   assert.deepEqual(second.warnings, ['cannot read the group log; retrying'])
   second.log.readFault = null
   await clock.advance(1000)
-  assert.deepEqual(await fetched(second.partition), [5])
+  assert.deepEqual(await fetchOffsets(second.partition), [5])
 })

@@ -21,14 +21,14 @@ export interface GroupCoordinatorPartitionOptions extends CoordinatorPartitionOp
   readonly store: GroupRecordStore
   readonly config: GroupConfig
   readonly features: FeatureGate
-  /** See CheckpointWriter. */
+  /** Minimum log growth between checkpoints; see CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** How long records are batched before they are applied to the rows, unless a caller waits for them. Default 500. */
   readonly applyMs?: number
   readonly topics: () => TopicCatalog
-  /** See ActiveCoordinator. */
+  /** Resolves when the topic catalog includes all metadata committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
-  /** See ActiveCoordinator. */
+  /** Called when a group's partitions are reassigned. */
   readonly onRebalance?: () => void
 }
 
@@ -36,7 +36,7 @@ export interface GroupCoordinatorPartitionOptions extends CoordinatorPartitionOp
  * The default of `applyMs`. A long delay is harmless: the rows are read only to load a new leader and to find delayed
  * jobs, and both cases request an immediate apply.
  */
-const APPLY_MS = 500
+const DEFAULT_APPLY_DELAY_MS = 500
 
 export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordinator> {
   readonly #options: GroupCoordinatorPartitionOptions
@@ -54,7 +54,7 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
     this.#options = options
     this.#rows = rows
     this.#lastPosition = rows.position
-    const { topic, partition, log, clock, applyMs = APPLY_MS, logger } = options
+    const { topic, partition, log, clock, applyMs = DEFAULT_APPLY_DELAY_MS, logger } = options
     const listener = {
       onAdvance: () => this.#onAdvance(),
       onUnreadable: (err: unknown) => logger.warn({ topic, partition, err }, 'cannot read the group log; retrying'),
@@ -63,7 +63,7 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
     this.#follower = new LogFollower(log, rows, listener, { clock, everyMs: applyMs })
   }
 
-  /** Errors: StoreError. */
+  /** Reads the applied position from the store, and starts following the log from there. Errors: StoreError. */
   static async open(options: GroupCoordinatorPartitionOptions): Promise<GroupCoordinatorPartition> {
     const { log, store, logger, topic, partition } = options
     const rows = await GroupLogState.open(store, async (offset) => {

@@ -23,12 +23,12 @@ import { GroupRecordStore } from './group-record-store.ts'
 export interface GroupCoordinatorOptions {
   readonly store: KeyValueStore
   readonly config: GroupConfig
-  /** See CheckpointWriter. */
+  /** Minimum log growth between checkpoints; see CheckpointWriter. */
   readonly checkpointBytesMin: number
   readonly clock: Clock
   /** Determines which record types may be written, so that older releases can still read the log. */
   readonly features: FeatureGate
-  /** See ActiveCoordinator. */
+  /** Resolves when the topic catalog includes all metadata committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
   readonly logger: EventLog
   /** Called when the stored state cannot be read or an invariant is violated. The broker must then stop. */
@@ -36,7 +36,7 @@ export interface GroupCoordinatorOptions {
 }
 
 /** The replicas of the offsets topic on this broker. */
-export interface Hosting {
+export interface HostedReplicas {
   readonly topic: string
   /** The id of the offsets topic, as 32 hexadecimal digits. */
   readonly topicId: string
@@ -60,7 +60,7 @@ export class GroupCoordinator {
   readonly #cleared = new Set<number>()
   /** The number of group rebalances since the broker started. */
   rebalanceCount = 0
-  #hosting: Hosting | null = null
+  #hosting: HostedReplicas | null = null
   #topics: TopicCatalog = NO_TOPICS
   #closed = false
 
@@ -84,7 +84,7 @@ export class GroupCoordinator {
    * Opens and closes coordinator partitions to match the local replicas, and removes the rows of replicas that moved to
    * other brokers. Resolves when that is done.
    */
-  host(hosting: Hosting): Promise<void> {
+  host(hosting: HostedReplicas): Promise<void> {
     this.#hosting = hosting
     return this.#changes.run(() => this.#reconcilePartitions()).catch(this.#options.onFatal)
   }
@@ -96,9 +96,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Resolves when the command is committed.
+   * Runs a command on the group's coordinator, and resolves when it is committed.
    *
-   * Errors: the command's; those of CoordinatorPartition.active; OVERLOADED. After NOT_COORDINATOR or
+   * Errors: any error of the command or of CoordinatorPartition.active; OVERLOADED. After NOT_COORDINATOR or
    * COORDINATOR_LOAD_IN_PROGRESS the records may still be committed.
    */
   async run<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
@@ -107,7 +107,7 @@ export class GroupCoordinator {
 
   /** Runs `work`, and commits all commands that it issues synchronously in one batch per partition. */
   batched<Value>(work: () => Value): Value {
-    const flushes = Array.from(this.actives(), (active) => active.gather())
+    const flushes = Array.from(this.actives(), (active) => active.beginBatch())
     try {
       return work()
     } finally {
@@ -115,7 +115,7 @@ export class GroupCoordinator {
     }
   }
 
-  /** See ActiveCoordinator.heartbeat. Errors: those of {@link run}. */
+  /** Handles a heartbeat; see ActiveCoordinator.heartbeat. Errors: see {@link run}. */
   async heartbeat(request: HeartbeatRequest, wait: HeartbeatWait): Promise<HeartbeatResponse> {
     return await this.activeOf(request.groupId).heartbeat(request, wait)
   }
@@ -130,12 +130,12 @@ export class GroupCoordinator {
     return await this.activeOf(request.groupId).sync(request)
   }
 
-  /** Called when the broker is about to stop. See ActiveCoordinator.endParking. */
+  /** Fails long-poll heartbeats and waiting JoinGroup and SyncGroup requests, because the broker is about to stop. */
   endParking(): void {
     for (const active of this.actives()) active.endParking(new StratalogError('SHUTTING_DOWN'))
   }
 
-  /** Reads the group's state, and resolves when that state is committed. Errors: those of {@link run}. */
+  /** Reads the group's state, and resolves when that state is committed. Errors: see {@link run}. */
   read<Value>(groupId: string, query: (shard: GroupShard, nowMs: number) => Value | StratalogError): Promise<Value> {
     return this.run(groupId, (shard, nowMs) => {
       const response = query(shard, nowMs)
@@ -152,7 +152,7 @@ export class GroupCoordinator {
     return [...this.actives()].flatMap((active) => active.positions())
   }
 
-  /** The queue start offsets of the groups that this broker coordinates: see GroupShard. */
+  /** The first unfinished job on a topic, by partition, of each group that this broker coordinates; see GroupShard. */
   queueStarts(topicId: string, partitionCount: number): readonly (readonly (number | null)[])[] {
     return [...this.actives()].flatMap((active) => active.queueStarts(topicId, partitionCount))
   }
@@ -177,7 +177,7 @@ export class GroupCoordinator {
     return this.#hosted.problems()
   }
 
-  /** Waiting requests fail with SHUTTING_DOWN. */
+  /** Closes all coordinator partitions. Waiting requests fail with SHUTTING_DOWN. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#changes.run(() => this.#closeAll(this.#hosted.partitions()))
@@ -200,7 +200,7 @@ export class GroupCoordinator {
     }
   }
 
-  async #open({ topic, topicId }: Hosting, partition: number, replica: Partition): Promise<void> {
+  async #open({ topic, topicId }: HostedReplicas, partition: number, replica: Partition): Promise<void> {
     const { config, features, checkpointBytesMin, clock, logger, store, onFatal } = this.#options
     const coordinator = await GroupCoordinatorPartition.open({
       topic,
@@ -229,14 +229,14 @@ export class GroupCoordinator {
     return this.#hosted.actives()
   }
 
-  /** The coordinator of a group. Errors: those of CoordinatorPartition.active. */
+  /** The coordinator of a group. Errors: see CoordinatorPartition.active. */
   activeOf(groupId: string): ActiveCoordinator {
     const hosting = this.#hosting
     if (hosting === null) throw this.#notCoordinator(null)
     return this.activeAt(partitionOfGroup(groupId, hosting.partitionCount))
   }
 
-  /** The coordinator of one partition of the offsets topic. Errors: those of {@link activeOf}. */
+  /** The coordinator of one partition of the offsets topic. Errors: see {@link activeOf}. */
   activeAt(partition: number): ActiveCoordinator {
     const active = this.#hosted.get(partition)?.active ?? this.#notCoordinator(partition)
     if (active instanceof StratalogError) throw active

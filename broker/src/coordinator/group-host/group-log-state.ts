@@ -9,7 +9,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'
 import {
   type AppliedPosition,
-  appliedFrom,
+  initialAppliedPosition,
   isMark,
   positionAfterBatch,
   positionAfterMark,
@@ -30,11 +30,14 @@ export class GroupLogState implements ReplicatedState {
     this.#position = position
   }
 
-  /** @param trimLog removes the log below an offset, and must not reject. Errors: StoreError. */
+  /**
+   * Resumes at the stored position, or clears the rows if there is none. Errors: StoreError.
+   * @param trimLog removes the log below an offset, and must not reject.
+   */
   static async open(store: GroupRecordStore, trimLog: (offset: number) => Promise<void>): Promise<GroupLogState> {
     const position = await store.position()
     if (position === null) await store.clear()
-    return new GroupLogState(store, trimLog, position ?? appliedFrom(0))
+    return new GroupLogState(store, trimLog, position ?? initialAppliedPosition(0))
   }
 
   get position(): AppliedPosition {
@@ -71,6 +74,6 @@ export class GroupLogState implements ReplicatedState {
 
   async restartAt(logStartOffset: number): Promise<void> {
     await this.#store.clear()
-    this.#position = appliedFrom(logStartOffset)
+    this.#position = initialAppliedPosition(logStartOffset)
   }
 }

@@ -89,13 +89,13 @@ export class GroupRecordStore {
     this.#prefix = partitionPrefix(topicId, partition)
   }
 
-  /** Null when nothing is applied. Errors: StoreError. */
+  /** Returns the applied log position; null when nothing is applied. Errors: StoreError. */
   async position(): Promise<AppliedPosition | null> {
     const row = await this.#store.get(positionKey(this.#prefix))
     return row === null ? null : decodeAppliedPosition(row)
   }
 
-  /** Errors: StoreError, GroupRecordError. */
+  /** Yields all stored records except delayed jobs, in replay order. Errors: StoreError, GroupRecordError. */
   async *records(): AsyncGenerator<GroupRecord> {
     for await (const [, row] of this.#store.iterate(keysWithPrefix(recordsPrefix(this.#prefix)))) {
       const { key, value } = decodeRow(row)
@@ -104,7 +104,7 @@ export class GroupRecordStore {
     }
   }
 
-  /** Errors: StoreError. */
+  /** Stores the records and the new position atomically. Errors: StoreError. */
   async apply(records: readonly AppliedRecord[], position: AppliedPosition): Promise<void> {
     const rows = new Map<string, Buffer | null>()
     for (const { record, encoded } of records) {
@@ -141,7 +141,7 @@ export class GroupRecordStore {
     return groups
   }
 
-  /** Returns a queue's jobs that are due by `untilMs`, earliest first. Errors: those of {@link delayedGroups}. */
+  /** Returns a queue's jobs that are due by `untilMs`, earliest first. Errors: StoreError, GroupRecordError. */
   async dueJobs({ groupId, untilMs, countMax, from, isOver }: DueQuery): Promise<DueJobs> {
     const jobs: DueJob[] = []
     const range = { from: from ?? delayedFrom(this.#prefix, groupId, 0), to: delayedEnd(this.#prefix, groupId) }
@@ -163,8 +163,8 @@ export class GroupRecordStore {
   }
 
   /**
-   * The ids of a queue's delayed jobs, excluding entries kept only for deduplication. Errors: those of
-   * {@link delayedGroups}.
+   * The ids of a queue's delayed jobs, excluding entries kept only for deduplication.
+   * Errors: StoreError, GroupRecordError.
    */
   async *delayedJobIds(groupId: string): AsyncGenerator<string> {
     for await (const { jobId, isPut } of this.delayedEntries(groupId, '')) if (!isPut) yield jobId
@@ -186,33 +186,33 @@ export class GroupRecordStore {
     }
   }
 
-  /** Null for a job that was enqueued or cancelled. Errors: those of {@link delayedGroups}. */
+  /** Returns one delayed job; null if it was enqueued or cancelled. Errors: StoreError, GroupRecordError. */
   async delayedJob(name: DelayedJobName): Promise<DueJob | null> {
-    for (let former: Buffer | null = null; ; ) {
+    for (let previousEntry: Buffer | null = null; ; ) {
       const entry = await this.#store.get(dueTimeKey(this.#prefix, name))
-      if (entry === null || former?.equals(entry)) return null
+      if (entry === null || previousEntry?.equals(entry)) return null
       const row = await this.#store.get(delayedKey(this.#prefix, decodeEntry(name, entry)))
       if (row !== null) return dueJob(row)
       // The job was rescheduled or removed between the two reads.
-      former = entry
+      previousEntry = entry
     }
   }
 
-  /** The delayed jobs that are currently being enqueued. Errors: those of {@link delayedGroups}. */
+  /** The delayed jobs that are currently being enqueued. Errors: StoreError, GroupRecordError. */
   async dispatch(groupId: string): Promise<JobDispatch | null> {
     const row = await this.#store.get(rowKey(this.#prefix, { type: 'job-dispatch', groupId, value: null }))
     const record = row === null ? null : delayedRecord(row)
     return record?.type === 'job-dispatch' ? record.value : null
   }
 
-  /** All delayed jobs, waiting or being dispatched. Errors: those of {@link delayedGroups}. */
+  /** All delayed jobs, waiting or being dispatched. Errors: StoreError, GroupRecordError. */
   async *delayed(): AsyncGenerator<DelayedRecord> {
     for (const prefix of [delayedPrefix(this.#prefix), dispatchesPrefix(this.#prefix)]) {
       for await (const [, row] of this.#store.iterate(keysWithPrefix(prefix))) yield delayedRecord(row)
     }
   }
 
-  /** Removes all rows. The position goes first, so that any rows left by a crash are ignored. Errors: StoreError. */
+  /** Removes all rows. The position is removed first, so that rows left by a crash are ignored. Errors: StoreError. */
   async clear(): Promise<void> {
     await this.#store.batch([{ kind: 'delete', key: positionKey(this.#prefix) }], { sync: false })
     let deletions: StoreOperation[] = []

@@ -81,7 +81,7 @@ test('parking does not extend the session, which counts from the arrival of the 
   const { clock, partition, waiting } = await startWithWaitingMember()
   await clock.advance(2000)
   assert.equal(await silentMs(partition, 'm'), 2000)
-  waiting.leave()
+  waiting.disconnect()
   await settled()
   await join(partition, 'g', 'n')
   await settled()
@@ -95,7 +95,7 @@ test('parking does not extend the session, which counts from the arrival of the 
 
 test('the time in which the coordinator was paused does not count against a member', async () => {
   const { clock, partition, waiting, request } = await startWithWaitingMember()
-  waiting.leave()
+  waiting.disconnect()
   await clock.advance(2000)
   clock.suspend(60_000)
   await clock.advance(100)

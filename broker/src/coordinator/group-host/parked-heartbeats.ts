@@ -31,7 +31,7 @@ export class ParkedHeartbeats<Heartbeat extends Parked> {
     return heartbeat
   }
 
-  /** @returns whether the heartbeat was parked. */
+  /** Removes the heartbeat, and returns whether it was parked. */
   remove(heartbeat: Heartbeat): boolean {
     const { groupId, memberId } = heartbeat
     const members = this.#groups.get(groupId)

@@ -1,6 +1,6 @@
 /**
- * Holds the new jobs in memory, and drops jobs that must not be delivered: those for other groups, removed ones and
- * expired ones.
+ * Holds the new (never delivered) jobs in memory, and drops jobs that must not be delivered: jobs for other groups,
+ * removed jobs and expired jobs. An *open* job is one that was dispatched and is not finished.
  *
  * Jobs are dropped even if no worker is connected. The first job of each partition is checked on every dispatch run,
  * and all jobs in memory are checked when the earliest one expires.
@@ -32,7 +32,7 @@ const EXPIRING_COUNT_MAX = 500
 const EXPIRED_REASON = 'the job expired before a worker finished it'
 
 export class Backlog {
-  readonly fresh: NewJobs = new NewJobs()
+  readonly newJobs: NewJobs = new NewJobs()
   readonly #options: BacklogOptions
   /** Expired jobs that are being dead-lettered out of order, ahead of earlier jobs that are still undelivered. */
   readonly #expiring = new Set<NewJob>()
@@ -55,18 +55,18 @@ export class Backlog {
     for (const { offset, content } of jobs) {
       if (offset < nextOffset) continue
       const options = policy.optionsOf(content)
-      this.fresh.add({ partition, offset, content, options })
-      this.scanBy(policy.expiryMs(content.timestampMs, options))
+      this.newJobs.add({ partition, offset, content, options })
+      this.scheduleScanBy(policy.expiryMs(content.timestampMs, options))
     }
   }
 
   /** Schedules a scan for expired jobs no later than `atMs`. */
-  scanBy(atMs: number): void {
+  scheduleScanBy(atMs: number): void {
     if (atMs < this.#nextExpiryMs) this.#nextExpiryMs = atMs
   }
 
   /**
-   * Skips a job just taken from {@link fresh} if it must not be delivered to this group.
+   * Skips a job just taken from {@link newJobs} if it must not be delivered to this group.
    * @returns whether it did.
    */
   skip(job: NewJob): boolean {
@@ -92,11 +92,11 @@ export class Backlog {
   }
 
   /** Like {@link reject}, for a waiting job whose content is in memory. */
-  rejectOpen(known: TrackedJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
+  rejectOpen(tracked: TrackedJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
     const { policy, transitions } = this.#options
-    const content = known.content!
-    if (!policy.accepts(content, known.options)) transitions.finish(known)
-    else if (nowMs >= policy.expiryMs(content.timestampMs, known.options)) this.#expire(known, mayDeadLetter)
+    const content = tracked.content!
+    if (!policy.accepts(content, tracked.options)) transitions.finish(tracked)
+    else if (nowMs >= policy.expiryMs(content.timestampMs, tracked.options)) this.#expire(tracked, mayDeadLetter)
     else return false
     return true
   }
@@ -115,43 +115,43 @@ export class Backlog {
    * @returns whether open jobs were scanned, so that some may have expired.
    */
   sweep(nowMs: number): boolean {
-    for (let partition = 0; partition < this.fresh.partitionCount; partition++) this.#sweepFront(partition, nowMs)
+    for (let partition = 0; partition < this.newJobs.partitionCount; partition++) this.#sweepFront(partition, nowMs)
     if (nowMs < this.nextScanMs) return false
     this.#lastScanMs = nowMs
     this.#nextExpiryMs = Number.POSITIVE_INFINITY
     if (!this.#options.mayExpire()) return false
     this.#scanOpen(nowMs)
-    for (let partition = 0; partition < this.fresh.partitionCount; partition++) this.#scanNew(partition, nowMs)
+    for (let partition = 0; partition < this.newJobs.partitionCount; partition++) this.#scanNew(partition, nowMs)
     return true
   }
 
   #sweepFront(partition: number, nowMs: number): void {
     const { open, mayExpire } = this.#options
-    const jobs = this.fresh.of(partition)
+    const jobs = this.newJobs.of(partition)
     for (let job = jobs[0]; job !== undefined; job = jobs[0]) {
       if (this.#isWanted(job)) {
         const isExpired = nowMs >= this.#expiryMs(job)
         if (!isExpired || !this.#mayDeadLetterMore() || !open.hasCapacity(partition) || !mayExpire()) return
       }
-      this.reject(this.fresh.shift(partition), nowMs, undefined)
+      this.reject(this.newJobs.shift(partition), nowMs, undefined)
     }
   }
 
   #scanOpen(nowMs: number): void {
     const { open, policy, staged } = this.#options
-    for (const known of open.all()) {
-      if (known.timestampMs === null) continue
-      const expiryMs = policy.expiryMs(known.timestampMs, known.options)
-      const isExpired = nowMs >= expiryMs && !known.job.isTaken && !staged.has(known)
-      if (isExpired && this.#mayDeadLetterMore()) this.#expire(known, undefined)
-      else this.scanBy(expiryMs)
+    for (const tracked of open.all()) {
+      if (tracked.timestampMs === null) continue
+      const expiryMs = policy.expiryMs(tracked.timestampMs, tracked.options)
+      const isExpired = nowMs >= expiryMs && !tracked.job.isTaken && !staged.has(tracked)
+      if (isExpired && this.#mayDeadLetterMore()) this.#expire(tracked, undefined)
+      else this.scheduleScanBy(expiryMs)
     }
   }
 
   #scanNew(partition: number, nowMs: number): void {
-    for (const job of this.fresh.of(partition)) {
+    for (const job of this.newJobs.of(partition)) {
       const expiryMs = this.#expiryMs(job)
-      if (nowMs < expiryMs || !this.#mayDeadLetterMore()) this.scanBy(expiryMs)
+      if (nowMs < expiryMs || !this.#mayDeadLetterMore()) this.scheduleScanBy(expiryMs)
       else if (this.#isWanted(job) && !this.#expiring.has(job)) {
         this.#expiring.add(job)
         this.#options.transitions.condemnNew(job, job.content, EXPIRED_REASON)
@@ -159,11 +159,13 @@ export class Backlog {
     }
   }
 
-  #expire(known: TrackedJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
-    known.mayDeadLetter = mayDeadLetter
+  #expire(tracked: TrackedJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
+    tracked.mayDeadLetter = mayDeadLetter
     const reason =
-      known.lastError === null ? EXPIRED_REASON : `${EXPIRED_REASON}; its last attempt failed with: ${known.lastError}`
-    this.#options.transitions.condemn(known, reason)
+      tracked.lastError === null
+        ? EXPIRED_REASON
+        : `${EXPIRED_REASON}; its last attempt failed with: ${tracked.lastError}`
+    this.#options.transitions.condemn(tracked, reason)
   }
 
   #isWanted(job: NewJob): boolean {

@@ -22,8 +22,8 @@ export const PATTERN_WORDS_MAX = 30
 type KeyMatcher = (words: readonly string[]) => boolean
 
 /**
- * @returns whether a job matches at least one binding; without bindings every job does. Takes O(key length) per
- * binding.
+ * Returns a function that tests whether a job matches at least one binding; without bindings every job does. A test
+ * takes O(key length) per binding.
  */
 export function compileBindings(bindings: readonly Binding[]): (content: JobContent) => boolean {
   if (bindings.length === 0) return () => true
@@ -43,27 +43,27 @@ export function compileBindings(bindings: readonly Binding[]): (content: JobCont
 }
 
 /**
- * Compiles a pattern into an automaton that follows all possible matches at once, so it never backtracks. Bit `i` of
- * the state is set while the first `i` words of the pattern match.
+ * Compiles a pattern into an automaton that follows all possible matches in parallel, so it never backtracks. Bit `i`
+ * of the state is set while the first `i` words of the pattern match.
  */
 function compilePattern(pattern: string): KeyMatcher {
   const words = wordsOf(Buffer.from(pattern)).filter((word, i, all) => word !== '#' || all[i - 1] !== '#')
   invariant(words.length <= PATTERN_WORDS_MAX, 'a key pattern has too many words')
   const literals = new Map<string, number>()
-  let stars = 0
-  let hashes = 0
+  let starMask = 0
+  let hashMask = 0
   for (const [i, word] of words.entries()) {
-    if (word === '*') stars |= 1 << i
-    else if (word === '#') hashes |= 1 << i
+    if (word === '*') starMask |= 1 << i
+    else if (word === '#') hashMask |= 1 << i
     else literals.set(word, (literals.get(word) ?? 0) | (1 << i))
   }
   // A `#` may match zero words. Skipping a single `#` is enough, because adjacent ones were merged above.
-  const skipHashes = (states: number): number => states | ((states & hashes) << 1)
+  const skipHashes = (states: number): number => states | ((states & hashMask) << 1)
   return (keyWords) => {
     let states = skipHashes(1)
     for (const word of keyWords) {
-      const advanced = (states & (stars | (literals.get(word) ?? 0))) << 1
-      states = skipHashes(advanced | (states & hashes))
+      const advanced = (states & (starMask | (literals.get(word) ?? 0))) << 1
+      states = skipHashes(advanced | (states & hashMask))
       if (states === 0) return false
     }
     return (states & (1 << words.length)) !== 0

@@ -19,7 +19,7 @@ export type CrashVerdict =
   | { readonly isDead: false; readonly isCounted: boolean; readonly crashCount: number }
 
 interface Trial {
-  readonly known: TrackedJob
+  readonly tracked: TrackedJob
   readonly attempt: number
   readonly claim: Claim
   /** The worker receives no other job until this time. */
@@ -32,6 +32,7 @@ interface Trial {
  */
 export const ISOLATION_MS_MAX = 30_000
 
+/** Decides whether a lost job is dead-lettered and, if not, whether the attempt counts and its new crash count. */
 export function crashVerdict({ job, isPrefetched, hadNeighbours }: TrackedJob, attemptsMax: number): CrashVerdict {
   const attempts = countedAttempts(job)
   const wasAlone = job.crashCount >= SUSPECT_CRASH_COUNT || !(hadNeighbours || isPrefetched)
@@ -39,8 +40,8 @@ export function crashVerdict({ job, isPrefetched, hadNeighbours }: TrackedJob, a
   if (wasAlone || attemptsMax === Number.POSITIVE_INFINITY) {
     return { isDead: false, isCounted: !isPrefetched, crashCount: job.crashCount }
   }
-  const isNextLast = !isPrefetched && attempts + 1 >= attemptsMax
-  const crashCount = isNextLast ? SUSPECT_CRASH_COUNT : job.crashCount + 1
+  const isNextAttemptLast = !isPrefetched && attempts + 1 >= attemptsMax
+  const crashCount = isNextAttemptLast ? SUSPECT_CRASH_COUNT : job.crashCount + 1
   return { isDead: false, isCounted: !isPrefetched && attempts < attemptsMax, crashCount }
 }
 
@@ -85,8 +86,8 @@ export class CrashIsolation {
   }
 
   /** Starts the trial of a suspect that was taken for the claim. */
-  begin(known: TrackedJob, claim: Claim, nowMs: number): void {
-    this.#trial = { known, attempt: known.job.attempts, claim, isolatedUntilMs: nowMs + ISOLATION_MS_MAX }
+  begin(tracked: TrackedJob, claim: Claim, nowMs: number): void {
+    this.#trial = { tracked, attempt: tracked.job.attempts, claim, isolatedUntilMs: nowMs + ISOLATION_MS_MAX }
     this.#draining = null
   }
 
@@ -96,9 +97,9 @@ export class CrashIsolation {
 
   #trialInFlight(): Trial | null {
     if (this.#trial === null) return null
-    const { known, attempt } = this.#trial
-    const isHeld = known.job.isTaken && known.job.attempts === attempt && !isCondemned(known.job)
-    if (!isHeld || !this.#open.isOpen(known)) this.#trial = null
+    const { tracked, attempt } = this.#trial
+    const isHeld = tracked.job.isTaken && tracked.job.attempts === attempt && !isCondemned(tracked.job)
+    if (!isHeld || !this.#open.isOpen(tracked)) this.#trial = null
     return this.#trial
   }
 }

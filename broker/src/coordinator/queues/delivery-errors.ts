@@ -4,10 +4,10 @@ import type { DeliveryId, JobPosition } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 
 /**
- * Whether the delivery is the latest one of a job that no worker holds now.
+ * Whether this was the job's latest delivery. Call it only for a job that no worker holds now.
  * @param currentEpoch the coordinator's current epoch.
  */
-export function isLatest({ attempts }: Job, { attempt, epoch }: DeliveryId, currentEpoch: number): boolean {
+export function isLatestDelivery({ attempts }: Job, { attempt, epoch }: DeliveryId, currentEpoch: number): boolean {
   return epoch === currentEpoch ? attempt === attempts : attempt >= attempts
 }
 

@@ -8,7 +8,7 @@
 import type { Backlog } from './backlog.ts'
 import type { CrashIsolation } from './crash-isolation.ts'
 import type { JobPolicy } from './job-policy.ts'
-import { type JobSupply, serve } from './job-sharing.ts'
+import { assignJobs, type JobSupply } from './job-sharing.ts'
 import type { JobTransitions } from './job-transitions.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { KeyedSelection } from './keyed-selection.ts'
@@ -19,7 +19,7 @@ import type { Redeliveries } from './redeliveries.ts'
 import type { RestoredJobs } from './restored-jobs.ts'
 import { countedAttempts } from './stored-job.ts'
 import type { UnsentDeliveries } from './unsent-deliveries.ts'
-import { type Claim, isIn, type TrackedJob, WaitingWorkers, type Worker } from './waiting-workers.ts'
+import { type Claim, includesPartition, type TrackedJob, WaitingWorkers, type Worker } from './waiting-workers.ts'
 
 export interface JobAssignerOptions {
   readonly open: OpenJobs
@@ -54,7 +54,7 @@ export class JobAssigner {
     return this.#nextDeadlineMs
   }
 
-  /** Whether the rate limit still counts past deliveries. */
+  /** Whether the rate limiter's window still contains deliveries. */
   isLimiting(nowMs: number): boolean {
     return this.#limiter?.isIdle(nowMs) === false
   }
@@ -72,7 +72,7 @@ export class JobAssigner {
   }
 
   withdraw(claim: Claim): void {
-    this.#close(claim)
+    this.#closeClaim(claim)
     this.#cancelUnsent((each) => each === claim)
   }
 
@@ -96,13 +96,13 @@ export class JobAssigner {
       availableCount: (partitions) => this.#availableCount(partitions),
       next: (claim) => this.#next(claim, nowMs),
     }
-    serve(this.waitingWorkers, assigned, supply)
+    assignJobs(this.waitingWorkers, assigned, supply)
     // A prefetched job waits in its worker, which would defeat ordering or a rate limit.
     const isOrdered = selection !== null || policy.rules.hasPriorities || redeliveries.countOf(null) > 0
-    if (!isOrdered && this.#limiter === null) serve(this.#prefetching, assigned, supply)
+    if (!isOrdered && this.#limiter === null) assignJobs(this.#prefetching, assigned, supply)
     this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, isolation.nextDeadlineMs(nowMs))
     for (const [claim, deliveries] of assigned) {
-      if (claim.isOnce) this.#close(claim)
+      if (claim.isOnce) this.#closeClaim(claim)
       if (unsent === null) claim.deliver(deliveries)
       else unsent.add(claim, deliveries)
     }
@@ -131,7 +131,10 @@ export class JobAssigner {
     const { open, policy, backlog } = this.#options
     const { lockMs, mayDeadLetter } = claim.worker.options
     for (;;) {
-      const job = backlog.fresh.take((each) => this.#mayDeliverNew(each, claim.partitions), policy.rules.hasPriorities)
+      const job = backlog.newJobs.take(
+        (each) => this.#mayDeliverNew(each, claim.partitions),
+        policy.rules.hasPriorities,
+      )
       if (job === null) return null
       if (backlog.reject(job, nowMs, mayDeadLetter)) continue
       return this.#assign(
@@ -173,7 +176,12 @@ export class JobAssigner {
 
   #mayDeliverNew(partition: number, partitions: Claim['partitions']): boolean {
     const { open, transitions, restored } = this.#options
-    if (!isIn(partitions, partition) || transitions.holdsBack(partition) || restored.holdsBack(partition)) return false
+    if (
+      !includesPartition(partitions, partition) ||
+      transitions.withholdsNewJobs(partition) ||
+      restored.withholdsNewJobs(partition)
+    )
+      return false
     return open.hasCapacity(partition)
   }
 
@@ -181,11 +189,11 @@ export class JobAssigner {
   #availableCount(partitions: Claim['partitions']): number {
     const { redeliveries, isolation, keyed, backlog } = this.#options
     const count = redeliveries.countOf(partitions) + isolation.suspects.countOf(partitions)
-    if (keyed !== null) return count + keyed.lanes.count + backlog.fresh.countOf(() => true)
-    return count + backlog.fresh.countOf((partition) => this.#mayDeliverNew(partition, partitions))
+    if (keyed !== null) return count + keyed.lanes.count + backlog.newJobs.countOf(() => true)
+    return count + backlog.newJobs.countOf((partition) => this.#mayDeliverNew(partition, partitions))
   }
 
-  #close(claim: Claim): void {
+  #closeClaim(claim: Claim): void {
     claim.count = 0
     this.waitingWorkers.remove(claim)
     this.#prefetching.remove(claim)
@@ -193,6 +201,6 @@ export class JobAssigner {
 
   #cancelUnsent(isCancelled: (claim: Claim) => boolean): void {
     const { unsent, transitions } = this.#options
-    for (const known of unsent?.cancel(isCancelled) ?? []) transitions.giveBack(known)
+    for (const tracked of unsent?.cancel(isCancelled) ?? []) transitions.giveBack(tracked)
   }
 }

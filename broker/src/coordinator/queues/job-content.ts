@@ -8,7 +8,7 @@ export function sizeOf({ key, value, headers }: JobContent): number {
   return bytes
 }
 
-/** The ordering key; null for a job that is not ordered after any other. */
+/** The ordering key; null for a job without a key, which waits for no other job. */
 export function keyOf({ key }: JobContent): string | null {
   return key?.toString('latin1') ?? null
 }

@@ -10,8 +10,8 @@
  * jobs to workers), JobLocks (lock renewal and expiry), JobOutcomes (results), JobTransitions (state changes),
  * KeyedJobs (per-key ordering), CrashIsolation, StagedJobs (transactions) and RestoredJobs (failover).
  *
- * Owner: Queue, which reads the log, writes the changes and runs the timers. It calls {@link JobDispatch.run} after
- * every event.
+ * A Queue owns this object. It reads the log, writes the changes and runs the timers, and calls {@link JobDispatch.run}
+ * after every event.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { QueueRecord } from '../consumer-groups/group-records.ts'
@@ -20,7 +20,7 @@ import type { Marker } from '../transactions/transaction-types.ts'
 import { AfterSave } from './after-save.ts'
 import { Backlog } from './backlog.ts'
 import { CrashIsolation } from './crash-isolation.ts'
-import { isLatest, lockLost, unknownPartition } from './delivery-errors.ts'
+import { isLatestDelivery, lockLost, unknownPartition } from './delivery-errors.ts'
 import { JobAssigner } from './job-assigner.ts'
 import type { JobLedger } from './job-ledger.ts'
 import { JobLocks } from './job-locks.ts'
@@ -58,9 +58,9 @@ export interface JobDispatchOptions {
   readonly rules: QueueRules
   /** Returns a number in [0, 1), for backoff jitter. */
   readonly random: () => number
-  /** Whether the partition is known to have records that were not passed to {@link JobDispatch.addFresh} yet. */
+  /** Whether the partition is known to have records that were not passed to {@link JobDispatch.addNewJobs} yet. */
   readonly isBehind: (partition: number) => boolean
-  /** See BacklogOptions. */
+  /** Whether expired jobs may be dead-lettered without a worker's authorization; see BacklogOptions. */
   readonly mayExpire: () => boolean
   /** The staged jobs to restore from the log. Default: none. */
   readonly staged?: readonly JobStaging[]
@@ -114,7 +114,7 @@ export class JobDispatch {
     this.#selection = selection
     this.#unsent = unsent
     for (const ledger of options.ledgers) this.addPartition(ledger)
-    for (const each of options.staged ?? []) staged.restore(each, open.known)
+    for (const each of options.staged ?? []) staged.restore(each, open.tracked)
     const restored = new RestoredJobs({ ...parts, transitions, backlog })
     this.#restored = restored
     this.#assigner = new JobAssigner({ ...parts, transitions, backlog, restored, selection, unsent })
@@ -145,7 +145,7 @@ export class JobDispatch {
     return this.#restored.isReading || this.#selection?.isWaiting === true
   }
 
-  /** Null if there is no deadline. */
+  /** The time at which {@link run} must be called next; null if there is no deadline. */
   get nextDeadlineMs(): number | null {
     let atMs = Math.min(this.#assigner.nextDeadlineMs, this.#backlog.nextScanMs)
     for (const { nextDeadlineMs } of this.ledgers) if (nextDeadlineMs !== null) atMs = Math.min(atMs, nextDeadlineMs)
@@ -159,63 +159,63 @@ export class JobDispatch {
 
   /** Whether more new jobs of a partition should be read. */
   needsMore(partition: number): boolean {
-    return this.#backlog.fresh.needsMore(partition)
+    return this.#backlog.newJobs.needsMore(partition)
   }
 
-  /** Undefined for a job that is new or finished. */
+  /** Returns the state of an open job; undefined for a job that is new or finished. */
   openJob(position: JobPosition): Readonly<TrackedJob> | undefined {
     return this.#open.get(position)
   }
 
-  /** Null unless the content is in memory. */
+  /** Returns a job's content if it is in memory, else null. */
   contentOf(position: JobPosition): JobContent | null {
-    return (this.#open.get(position) ?? this.#backlog.fresh.find(position))?.content ?? null
+    return (this.#open.get(position) ?? this.#backlog.newJobs.find(position))?.content ?? null
   }
 
   /** Adds a partition. After construction, the ledger must have no open jobs. */
   addPartition(ledger: JobLedger): void {
     this.#open.addPartition(ledger)
-    this.#backlog.fresh.addPartition()
+    this.#backlog.newJobs.addPartition()
   }
 
-  /** Replaces the queue's rules. `isByKey` must not change. In a by-key queue, neither may `hasPriorities`. */
+  /** Replaces the queue's rules. `isByKey` must not change. If it is true, `hasPriorities` must not change either. */
   setRules(rules: QueueRules): void {
-    if (rules.ttlMs !== this.policy.rules.ttlMs) this.#backlog.scanBy(0)
+    if (rules.ttlMs !== this.policy.rules.ttlMs) this.#backlog.scheduleScanBy(0)
     this.policy.rules = rules
   }
 
-  /** New bindings apply to all jobs that are neither finished nor taken. */
+  /** Replaces the group's controls. New bindings apply to all jobs that are neither finished nor taken. */
   setControls(controls: GroupControls): void {
-    this.policy.bind(controls.bindings)
+    this.policy.setBindings(controls.bindings)
     this.#assigner.setControls(controls)
-    for (const known of this.#open.all()) {
-      const { job, content, options } = known
-      if (job.isTaken || content === null || this.staged.has(known)) continue
-      if (!this.policy.accepts(content, options)) this.#transitions.finish(known)
+    for (const tracked of this.#open.all()) {
+      const { job, content, options } = tracked
+      if (job.isTaken || content === null || this.staged.has(tracked)) continue
+      if (!this.policy.accepts(content, options)) this.#transitions.finish(tracked)
     }
     // Rescan for expired jobs, because the new bindings may match one that the old bindings did not.
-    this.#backlog.scanBy(0)
+    this.#backlog.scheduleScanBy(0)
   }
 
   /** Adds new jobs of a partition, in log order. */
-  addFresh(partition: number, jobs: readonly Omit<LoadedJob, 'partition'>[]): void {
+  addNewJobs(partition: number, jobs: readonly Omit<LoadedJob, 'partition'>[]): void {
     this.#backlog.add(partition, jobs)
   }
 
   /** Supplies content requested through {@link DispatchEffects.missing}; null if the log no longer has the job. */
   addMissing(position: JobPosition, content: JobContent | null): void {
-    const known = this.#open.get(position)
-    if (known === undefined) return
-    known.isLoading = false
-    if (content === null) this.#transitions.finish(known)
-    else if (known.timestampMs === null) this.#restored.read(known, content)
-    else if (!known.job.isTaken) {
-      this.#open.cache(known, content, true)
-      this.#transitions.redeliver(known)
+    const tracked = this.#open.get(position)
+    if (tracked === undefined) return
+    tracked.isLoading = false
+    if (content === null) this.#transitions.finish(tracked)
+    else if (tracked.timestampMs === null) this.#restored.addContent(tracked, content)
+    else if (!tracked.job.isTaken) {
+      this.#open.cache(tracked, content, true)
+      this.#transitions.redeliver(tracked)
     }
   }
 
-  /** See {@link DispatchEffects.confirmation}. */
+  /** Reports that the end offsets were queried for `ticket`; see {@link DispatchEffects.confirmation}. */
   confirmOrder(ticket: number): void {
     this.#selection?.confirm(ticket)
   }
@@ -269,7 +269,7 @@ export class JobDispatch {
    * Applies a worker's result for a delivery. Errors: LOCK_LOST, INVALID_REQUEST.
    * @param mayDeadLetter the permission of the sender, which need not be the worker that took the job.
    */
-  settle(
+  applyResult(
     { delivery, outcome }: JobResult,
     nowMs: number,
     mayDeadLetter?: WorkerOptions['mayDeadLetter'],
@@ -277,26 +277,26 @@ export class JobDispatch {
     const { epoch } = this.#open
     const ledger = this.ledgers[delivery.partition]
     if (ledger === undefined) return unknownPartition(delivery.partition, this.ledgers.length)
-    const known = this.#open.get(delivery)
-    if (known === undefined) {
+    const tracked = this.#open.get(delivery)
+    if (tracked === undefined) {
       // A response was lost, and the worker is retrying its request.
       return outcome.kind === 'done' && delivery.offset < ledger.nextOffset ? null : lockLost(delivery)
     }
-    if (!known.job.isTaken) {
-      const isStaged = outcome.kind === 'stage' && this.staged.isIn(outcome.transaction, known)
+    if (!tracked.job.isTaken) {
+      const isStaged = outcome.kind === 'stage' && this.staged.isIn(outcome.transaction, tracked)
       const isAccepted = isStaged || outcome.kind === 'done'
-      if (!isAccepted || !isLatest(known.job, delivery, epoch)) return lockLost(delivery)
+      if (!isAccepted || !isLatestDelivery(tracked.job, delivery, epoch)) return lockLost(delivery)
       // The job has not been redelivered since, so the late result still counts.
-      if (!isStaged) this.#transitions.finish(known)
+      if (!isStaged) this.#transitions.finish(tracked)
       return null
     }
-    const isHolder = delivery.epoch === epoch && delivery.attempt === known.job.attempts
-    if (!isHolder || isCondemned(known.job)) return lockLost(delivery)
-    if (outcome.kind !== 'done' && this.staged.isPostponed(known)) return lockLost(delivery)
+    const isHolder = delivery.epoch === epoch && delivery.attempt === tracked.job.attempts
+    if (!isHolder || isCondemned(tracked.job)) return lockLost(delivery)
+    if (outcome.kind !== 'done' && this.staged.isPostponed(tracked)) return lockLost(delivery)
     const mayEndJob = outcome.kind === 'fail' || outcome.kind === 'retry' || outcome.kind === 'lost'
-    if (mayEndJob) known.mayDeadLetter = mayDeadLetter
-    if (outcome.kind === 'stage') return this.staged.add(known, outcome.transaction)
-    this.#outcomes.apply(known, outcome, nowMs)
+    if (mayEndJob) tracked.mayDeadLetter = mayDeadLetter
+    if (outcome.kind === 'stage') return this.staged.add(tracked, outcome.transaction)
+    this.#outcomes.apply(tracked, outcome, nowMs)
     return null
   }
 
@@ -324,27 +324,27 @@ export class JobDispatch {
   }
 
   /**
-   * Drops the jobs of deleted records, below `offset`. Jobs that a worker or a transaction holds can still be settled.
+   * Drops the jobs below `offset`, whose records were deleted, except jobs that a worker or a transaction holds.
    */
   dropDeleted(partition: number, offset: number): void {
-    this.#outcomes.dropBelow(partition, offset, (known) => !known.job.isTaken && !this.staged.has(known))
+    this.#outcomes.dropBelow(partition, offset, (tracked) => !tracked.job.isTaken && !this.staged.has(tracked))
   }
 
   get hasChanges(): boolean {
     return this.ledgers.some(({ hasChanges }) => hasChanges)
   }
 
-  /** See {@link JobLedger.takeChanges}. The changes must be saved before the next call. */
+  /** Returns the records to write (see {@link JobLedger.takeChanges}). They must be saved before the next call. */
   takeChanges(): QueueRecord[] {
     this.#afterSave.begin()
     return this.ledgers.flatMap((ledger) => ledger.takeChanges())
   }
 
   /**
-   * Called when all taken changes are committed to the log.
+   * Called when the records from {@link takeChanges} are committed to the log.
    * @returns whether there is more work to do now.
    */
-  saved(): boolean {
+  onSaved(): boolean {
     return this.#afterSave.end()
   }
 

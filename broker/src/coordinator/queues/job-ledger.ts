@@ -38,8 +38,8 @@ export interface DueJobs {
   readonly ready: readonly Job[]
 }
 
-/** Bounds the memory and the records of jobs that were finished early. */
-const EARLY_COUNT_MAX = 100_000
+/** Maximum number of jobs that may be finished early, which bounds their memory and their records. */
+const FINISHED_EARLY_COUNT_MAX = 100_000
 
 export class JobLedger {
   readonly #key: LedgerKey
@@ -48,7 +48,7 @@ export class JobLedger {
   readonly #deadlines = new DeadlineQueue<Entry>()
   /** The offsets of jobs that were finished early, by page number. */
   readonly #finishedEarlyByPage = new Map<number, Set<number>>()
-  #earlyCount = 0
+  #finishedEarlyCount = 0
   #nextOffset: number
   #takenCount = 0
   /** The end offset and pages last returned by {@link takeChanges}. */
@@ -58,7 +58,7 @@ export class JobLedger {
   #nextStoredEnd: number
   readonly #changedPages = new Set<number>()
 
-  /** @param progress null if the group is new to the partition and starts at `startOffset`. */
+  /** @param progress the stored progress; null if the group is new to the partition and starts at `startOffset`. */
   constructor(key: LedgerKey, progress: QueueProgress | null, startOffset: number) {
     this.#key = key
     this.#nextStoredEnd = progress?.endOffset ?? startOffset
@@ -98,7 +98,7 @@ export class JobLedger {
     return this.#deadlines.nextMs
   }
 
-  /** Null for a finished or new job. */
+  /** Returns the open job at this offset; null for a finished or new job. */
   find(offset: number): Job | null {
     return this.#jobs.get(offset) ?? null
   }
@@ -116,7 +116,7 @@ export class JobLedger {
     return job
   }
 
-  /** Like {@link takeNew}, for a job that must wait for others before delivery: see {@link wait}. */
+  /** Like {@link takeNew}, for a job that must wait for others before delivery: see {@link setNotBefore}. */
   holdNew(offset: number): Job {
     invariant(offset >= this.#nextOffset, () => `offset ${offset} is below the next offset ${this.#nextOffset}`)
     this.#nextOffset = offset + 1
@@ -124,7 +124,7 @@ export class JobLedger {
   }
 
   /** Sets when a job that no worker holds may be delivered; Infinity = not until this is called again. */
-  wait(job: Job, notBeforeMs: number): void {
+  setNotBefore(job: Job, notBeforeMs: number): void {
     const entry = this.#entryOf(job)
     invariant(!entry.isTaken, () => `the job at ${job.offset} is taken`)
     this.#schedule(entry, notBeforeMs)
@@ -220,7 +220,7 @@ export class JobLedger {
 
   /** Whether a job at or beyond `nextOffset` is finished. */
   isFinishedEarly(offset: number): boolean {
-    return this.#earlyCount > 0 && this.#finishedEarlyByPage.get(pageOf(offset))?.has(offset) === true
+    return this.#finishedEarlyCount > 0 && this.#finishedEarlyByPage.get(pageOf(offset))?.has(offset) === true
   }
 
   /** Counts the jobs from `startOffset` to `endOffset`, exclusive, for which {@link isFinishedEarly} holds. */
@@ -237,15 +237,15 @@ export class JobLedger {
    */
   finishEarly(offset: number): boolean {
     if (offset < this.#nextOffset || this.isFinishedEarly(offset)) return false
-    this.#addEarly(offset)
+    this.#addFinishedEarly(offset)
     this.#changedPages.add(pageOf(offset))
     return true
   }
 
   /** Like {@link finishEarly}, at a user's request. Errors: INVALID_REQUEST if too many jobs are finished early. */
   remove(offset: number): boolean {
-    const isFull = this.#earlyCount >= EARLY_COUNT_MAX && offset > this.#nextOffset
-    if (isFull) throw tooManyRemoved(this.#key.partition, EARLY_COUNT_MAX)
+    const isFull = this.#finishedEarlyCount >= FINISHED_EARLY_COUNT_MAX && offset > this.#nextOffset
+    if (isFull) throw tooManyRemoved(this.#key.partition, FINISHED_EARLY_COUNT_MAX)
     return this.finishEarly(offset)
   }
 
@@ -271,9 +271,9 @@ export class JobLedger {
     if (this.#nextStoredEnd === this.#storedEnd) return records
     records.push({ type: 'queue-end', ...this.#key, value: { endOffset: this.#nextStoredEnd } })
     this.#storedEnd = this.#nextStoredEnd
-    if (this.#earlyCount === 0) return records
+    if (this.#finishedEarlyCount === 0) return records
     // Remove the markers only after the end record. Otherwise a partial save would make those jobs new again.
-    this.#dropPassedEarly()
+    this.#dropMarkersBelowEnd()
     return [...records, ...this.#takePages()]
   }
 
@@ -289,13 +289,13 @@ export class JobLedger {
   }
 
   #restore(stored: OpenJob): void {
-    const isPassed = stored.offset < this.#nextStoredEnd
-    if (isFinishedEarly(stored) && !isPassed) this.#addEarly(stored.offset)
-    else if (!isFinishedEarly(stored) && isPassed) {
+    const isBelowEnd = stored.offset < this.#nextStoredEnd
+    if (isFinishedEarly(stored) && !isBelowEnd) this.#addFinishedEarly(stored.offset)
+    else if (!isFinishedEarly(stored) && isBelowEnd) {
       if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
     }
     // An interrupted save stored this page without its end record. The job is new, so rewrite the page; otherwise
-    // it would become open when a later end offset is stored.
+    // the job would become open when a later end offset is stored.
     else this.#changedPages.add(pageOf(stored.offset))
   }
 
@@ -316,19 +316,19 @@ export class JobLedger {
     return records
   }
 
-  #addEarly(offset: number): void {
+  #addFinishedEarly(offset: number): void {
     const page = pageOf(offset)
     this.#finishedEarlyByPage.set(page, (this.#finishedEarlyByPage.get(page) ?? new Set<number>()).add(offset))
-    this.#earlyCount++
+    this.#finishedEarlyCount++
   }
 
-  #dropPassedEarly(): void {
+  #dropMarkersBelowEnd(): void {
     for (const [page, offsets] of this.#finishedEarlyByPage) {
       if (page > pageOf(this.#nextStoredEnd)) continue
       for (const offset of offsets) {
         if (offset >= this.#nextStoredEnd) continue
         offsets.delete(offset)
-        this.#earlyCount--
+        this.#finishedEarlyCount--
         this.#changedPages.add(page)
       }
       if (offsets.size === 0) this.#finishedEarlyByPage.delete(page)

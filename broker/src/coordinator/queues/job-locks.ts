@@ -50,7 +50,7 @@ export class JobLocks {
   handleDue(nowMs: number): void {
     const lost = new Map<Worker, DeliveryId[]>()
     for (const [partition, ledger] of this.#open.ledgers.entries()) {
-      const jobs = this.#open.known[partition]!
+      const jobs = this.#open.tracked[partition]!
       for (;;) {
         // A job whose lock expires in this iteration becomes ready in the next.
         const { expired, ready } = ledger.takeDue(nowMs)
@@ -82,5 +82,5 @@ export class JobLocks {
 
 /** Records that a failed worker held several jobs, any of which may have caused the failure. */
 function markLostTogether({ taken }: Worker): void {
-  if (taken.size > 1) for (const known of taken) known.hadNeighbours = true
+  if (taken.size > 1) for (const tracked of taken) tracked.hadNeighbours = true
 }

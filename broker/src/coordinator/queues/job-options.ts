@@ -13,7 +13,9 @@ export interface JobOptions {
   backoffMaxMs: number | null
   /** One of {@link PRIORITIES}. */
   priority: number | null
+  /** The only group that receives the job; null = all groups whose bindings match. */
   onlyGroup: string | null
+  /** Whether the job was moved back from the dead-letter queue (redriven). Such a job never expires. */
   isRedriven: boolean
 }
 
@@ -24,7 +26,7 @@ const OPTION_HEADERS: ReadonlySet<string> = new Set(
 )
 
 /**
- * Null for a job without options.
+ * Parses a job's options; null if it has none.
  * @param topic the topic that holds the job; null = unknown.
  */
 export function optionsOf({ headers }: JobContent, topic: string | null): JobOptions | null {

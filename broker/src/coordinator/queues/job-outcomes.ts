@@ -69,38 +69,38 @@ export class JobOutcomes {
    * Completes the jobs of a committed transaction, and unstages those of an aborted one. See {@link StagedJobs.end}.
    */
   endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
-    for (const { known, isDone, postponed } of this.#staged.end(producerId, raisedEpoch, outcome)) {
+    for (const { tracked, isDone, postponed } of this.#staged.end(producerId, raisedEpoch, outcome)) {
       if (isDone) this.#completedCount++
-      if (isDone) this.#transitions.finish(known)
+      if (isDone) this.#transitions.finish(tracked)
       else if (postponed !== null) postponed()
-      else if (!known.job.isTaken) this.#open.ledgerOf(known).wait(known.job, 0)
+      else if (!tracked.job.isTaken) this.#open.ledgerOf(tracked).setNotBefore(tracked.job, 0)
     }
   }
 
   /** Finishes a job whose dead letter has been written. */
   deadLettered(delivery: DeliveryId): void {
     this.#deadLetteredCount++
-    const known = this.#open.get(delivery)
-    if (known === undefined) this.#backlog.deadLettered(delivery)
-    else this.#transitions.finish(known)
+    const tracked = this.#open.get(delivery)
+    if (tracked === undefined) this.#backlog.deadLettered(delivery)
+    else this.#transitions.finish(tracked)
   }
 
-  /** See {@link JobDispatch.removeJob}. */
+  /** Finishes a job without a dead letter; see {@link JobDispatch.removeJob}. */
   remove(position: JobPosition): boolean {
-    const known = this.#open.get(position)
-    if (known === undefined) return this.#open.ledgerOf(position).remove(position.offset)
-    if (isCondemned(known.job)) return false
-    if (!known.isUnsent) known.worker?.options.lost([this.#open.idOf(known)])
-    this.#transitions.finish(known)
+    const tracked = this.#open.get(position)
+    if (tracked === undefined) return this.#open.ledgerOf(position).remove(position.offset)
+    if (isCondemned(tracked.job)) return false
+    if (!tracked.isUnsent) tracked.worker?.options.lost([this.#open.idOf(tracked)])
+    this.#transitions.finish(tracked)
     return true
   }
 
   /** Drops the new jobs below `offset`, and the open jobs below it that `mayDrop` selects. */
-  dropBelow(partition: number, offset: number, mayDrop: (known: TrackedJob) => boolean): void {
-    for (const known of this.#open.known[partition]!.values()) {
-      if (known.job.offset < offset && mayDrop(known)) this.#transitions.finish(known)
+  dropBelow(partition: number, offset: number, mayDrop: (tracked: TrackedJob) => boolean): void {
+    for (const tracked of this.#open.tracked[partition]!.values()) {
+      if (tracked.job.offset < offset && mayDrop(tracked)) this.#transitions.finish(tracked)
     }
     this.#open.ledgers[partition]!.skipThrough(offset - 1)
-    this.#backlog.fresh.skipTo(partition, offset)
+    this.#backlog.newJobs.skipTo(partition, offset)
   }
 }

@@ -45,7 +45,7 @@ test("invalid options fall back to the queue's rules", () => {
 test('a redriven job reaches only its group, whatever the bindings, and does not expire', () => {
   const job = jobWith({ [JOB_HEADERS.onlyGroup]: 'audit', [JOB_HEADERS.redriven]: '', [JOB_HEADERS.ttlMs]: '1' })
   const audit = new JobPolicy(RULES, 'audit', false)
-  audit.bind([{ keyPattern: 'us', headers: [] }])
+  audit.setBindings([{ keyPattern: 'us', headers: [] }])
   const options = audit.optionsOf(job)
   assert.deepEqual([audit.accepts(job, options), policy.accepts(job, options)], [true, false])
   assert.equal(audit.expiryMs(0, options), Number.POSITIVE_INFINITY)

@@ -30,7 +30,7 @@ export class JobPolicy {
     return this.#matches !== null
   }
 
-  bind(bindings: GroupControls['bindings']): void {
+  setBindings(bindings: GroupControls['bindings']): void {
     this.#matches = bindings.length === 0 ? null : compileBindings(bindings)
   }
 
@@ -60,11 +60,11 @@ export class JobPolicy {
    * @param random a number in [0, 1).
    */
   backoffMs(options: JobOptions | null, attempts: number, random: number): number {
-    const ownMs = options?.backoffMs ?? null
-    const ownMaxMs = options?.backoffMaxMs ?? null
-    const maxMs = ownMaxMs ?? Math.max(this.rules.backoffMaxMs, ownMs ?? 0)
-    const delayMs = Math.min(maxMs, (ownMs ?? this.rules.backoffMs) * 2 ** (attempts - 1))
-    if (ownMs !== null || ownMaxMs !== null) return delayMs
+    const jobBackoffMs = options?.backoffMs ?? null
+    const jobBackoffMaxMs = options?.backoffMaxMs ?? null
+    const maxMs = jobBackoffMaxMs ?? Math.max(this.rules.backoffMaxMs, jobBackoffMs ?? 0)
+    const delayMs = Math.min(maxMs, (jobBackoffMs ?? this.rules.backoffMs) * 2 ** (attempts - 1))
+    if (jobBackoffMs !== null || jobBackoffMaxMs !== null) return delayMs
     return Math.round(delayMs * (1 - JITTER + 2 * JITTER * random))
   }
 }

@@ -6,7 +6,7 @@ export interface JobSupply {
   /** False if keys, bindings or a rate limit may block some available jobs. Jobs are then assigned round-robin. */
   readonly isCountExact: boolean
   availableCount(partitions: Claim['partitions']): number
-  /** Null if no job is available for the claim. */
+  /** Takes the next job for the claim; null if none is available. */
   next(claim: Claim): Delivery | null
 }
 
@@ -14,10 +14,10 @@ export interface JobSupply {
  * Assigns the available jobs to the waiting claims, which are the workers' pending requests for jobs.
  * @param assigned receives the deliveries of each claim.
  */
-export function serve(waitingWorkers: WaitingWorkers, assigned: Map<Claim, Delivery[]>, supply: JobSupply): void {
+export function assignJobs(waitingWorkers: WaitingWorkers, assigned: Map<Claim, Delivery[]>, supply: JobSupply): void {
   let index = 0
   for (let claim = waitingWorkers.at(index); claim !== null; claim = waitingWorkers.at(index)) {
-    if (!waitingWorkers.mayWork(claim.worker)) {
+    if (!waitingWorkers.mayReceiveJobs(claim.worker)) {
       index++
       continue
     }
@@ -34,9 +34,9 @@ export function serve(waitingWorkers: WaitingWorkers, assigned: Map<Claim, Deliv
     claim.count -= deliveries.length
     waitingWorkers.remove(claim)
     if (claim.count > 0) waitingWorkers.add(claim)
-    const former = assigned.get(claim)
-    if (former === undefined) assigned.set(claim, deliveries)
-    else for (const delivery of deliveries) former.push(delivery)
+    const earlierDeliveries = assigned.get(claim)
+    if (earlierDeliveries === undefined) assigned.set(claim, deliveries)
+    else for (const delivery of deliveries) earlierDeliveries.push(delivery)
   }
 }
 

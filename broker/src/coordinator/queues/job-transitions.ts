@@ -31,7 +31,7 @@ export interface JobTransitionsOptions {
 const LAST_ERROR_LENGTH_MAX = 1024
 
 export class JobTransitions {
-  /** See OutcomeCounts. */
+  /** The number of failed or interrupted attempts that were not the job's last. */
   retriedCount = 0
   readonly #options: JobTransitionsOptions
   /** The number of jobs that will be redelivered ahead of new jobs once they are saved, indexed by partition. */
@@ -44,13 +44,13 @@ export class JobTransitions {
     this.#options = options
   }
 
-  /** Open jobs whose dead letters are not written yet. */
+  /** The number of open jobs whose dead letters are not written yet. */
   get condemnedCount(): number {
     return this.#condemned.size
   }
 
   /** Whether the new jobs of a partition wait for a redelivery. */
-  holdsBack(partition: number): boolean {
+  withholdsNewJobs(partition: number): boolean {
     return (this.#heldCounts[partition] ?? 0) > 0
   }
 
@@ -62,14 +62,14 @@ export class JobTransitions {
     return failed
   }
 
-  finish(known: TrackedJob): void {
+  finish(tracked: TrackedJob): void {
     const { open, staged, keyed, afterSave } = this.#options
-    this.#detach(known)
-    staged.remove(known)
-    if (this.#condemned.size > 0) this.#condemned.delete(known)
-    open.delete(known)
-    open.ledgerOf(known).finish(known.job)
-    keyed?.finish(known, afterSave)
+    this.#detach(tracked)
+    staged.remove(tracked)
+    if (this.#condemned.size > 0) this.#condemned.delete(tracked)
+    open.delete(tracked)
+    open.ledgerOf(tracked).finish(tracked.job)
+    keyed?.finish(tracked, afterSave)
   }
 
   /** Releases a job that the worker has not started. The delivery does not count as an attempt. */
@@ -112,45 +112,45 @@ export class JobTransitions {
   }
 
   /** Marks a job for dead-lettering. It counts as taken until {@link finish}. */
-  condemn(known: TrackedJob, reason: string, error?: JobError): void {
-    if (this.#postpone(known, () => this.condemn(known, reason, error))) return
+  condemn(tracked: TrackedJob, reason: string, error?: JobError): void {
+    if (this.#postpone(tracked, () => this.condemn(tracked, reason, error))) return
     const { open, keyed, afterSave } = this.#options
-    const dead = this.#deadJob(known, reason, error)
+    const dead = this.#deadJob(tracked, reason, error)
     // Check the permission before saving. A later coordinator writes a dead letter for every condemned job it finds.
-    if (known.mayDeadLetter?.() === false) {
-      this.finish(known)
+    if (tracked.mayDeadLetter?.() === false) {
+      this.finish(tracked)
       afterSave.add(() => this.#discarded.push(dead))
       return
     }
-    this.#detach(known)
-    keyed?.withdraw(known)
-    this.#condemned.add(known)
-    open.ledgerOf(known).condemn(known.job)
+    this.#detach(tracked)
+    keyed?.withdraw(tracked)
+    this.#condemned.add(tracked)
+    open.ledgerOf(tracked).condemn(tracked.job)
     afterSave.add(() => {
-      if (open.isOpen(known)) this.#dead.push(dead)
+      if (open.isOpen(tracked)) this.#dead.push(dead)
     })
   }
 
   /** Resumes dead-lettering a job that the previous coordinator condemned. */
-  resumeCondemned(known: TrackedJob): void {
-    this.#condemned.add(known)
-    this.#dead.push(this.#deadJob(known, 'the job failed; the reason was lost when its coordinator changed'))
+  resumeCondemned(tracked: TrackedJob): void {
+    this.#condemned.add(tracked)
+    this.#dead.push(this.#deadJob(tracked, 'the job failed; the reason was lost when its coordinator changed'))
   }
 
-  /** Writes a dead letter for a job that is not open. */
+  /** Queues a dead letter for a job that is not open. */
   condemnNew({ partition, offset }: JobPosition, content: DeadJob['content'], reason: string): void {
     this.#dead.push({ delivery: { partition, offset, attempt: 0, epoch: this.#options.open.epoch }, content, reason })
   }
 
   /** Offers a due job to the workers, as soon as its state is saved and its content is loaded. */
-  redeliver(known: TrackedJob): void {
+  redeliver(tracked: TrackedJob): void {
     const { open, keyed, isolation, redeliveries } = this.#options
-    // The job becomes due again when its restored content is read, or when it becomes the first job of its key.
-    if (known.timestampMs === null || keyed?.mayRedeliver(known) === false) return
-    if (!known.isSaved) known.isDue = true
-    else if (known.content === null) open.load(known)
-    else if (known.job.crashCount >= SUSPECT_CRASH_COUNT) isolation.suspects.add(known)
-    else redeliveries.add(known)
+    // Skip a restored job that is not read yet, and a job that is not first for its key. Both become due again later.
+    if (tracked.timestampMs === null || keyed?.mayRedeliver(tracked) === false) return
+    if (!tracked.isSaved) tracked.isDue = true
+    else if (tracked.content === null) open.load(tracked)
+    else if (tracked.job.crashCount >= SUSPECT_CRASH_COUNT) isolation.suspects.add(tracked)
+    else redeliveries.add(tracked)
   }
 
   /** Returns whether the job is staged. If so, the step is deferred and runs only if its transaction aborts. */
@@ -164,27 +164,27 @@ export class JobTransitions {
    * Delays the redelivery until the next save.
    * @param blocksNewJobs whether new jobs wait too; false for a retry.
    */
-  #holdUntilSaved(known: TrackedJob, blocksNewJobs: boolean): void {
-    const { partition } = known
-    known.isSaved = false
+  #holdUntilSaved(tracked: TrackedJob, blocksNewJobs: boolean): void {
+    const { partition } = tracked
+    tracked.isSaved = false
     if (blocksNewJobs) this.#heldCounts[partition] = (this.#heldCounts[partition] ?? 0) + 1
     this.#options.afterSave.add(() => {
-      known.isSaved = true
+      tracked.isSaved = true
       if (blocksNewJobs) this.#heldCounts[partition]!--
-      if (known.isDue && this.#options.open.isWaiting(known)) this.redeliver(known)
-      known.isDue = false
+      if (tracked.isDue && this.#options.open.isWaiting(tracked)) this.redeliver(tracked)
+      tracked.isDue = false
     })
   }
 
-  #detach(known: TrackedJob): void {
-    known.worker?.taken.delete(known)
-    known.worker = null
-    known.isUnsent = false
-    known.progress = null
+  #detach(tracked: TrackedJob): void {
+    tracked.worker?.taken.delete(tracked)
+    tracked.worker = null
+    tracked.isUnsent = false
+    tracked.progress = null
   }
 
-  #deadJob(known: TrackedJob, reason: string, error?: JobError): DeadJob {
-    const delivery = { ...this.#options.open.idOf(known), attempt: countedAttempts(known.job) }
-    return { delivery, content: known.content, reason, ...(error && { error }) }
+  #deadJob(tracked: TrackedJob, reason: string, error?: JobError): DeadJob {
+    const delivery = { ...this.#options.open.idOf(tracked), attempt: countedAttempts(tracked.job) }
+    return { delivery, content: tracked.content, reason, ...(error && { error }) }
   }
 }

@@ -8,18 +8,20 @@ import { partitionForKey } from '@stratalog/proto'
 import type { TrackedJob } from './waiting-workers.ts'
 
 export interface KeyedJob {
-  readonly known: TrackedJob
-  /** The key's bytes as latin1; null for a job that is not ordered after any other. */
+  readonly tracked: TrackedJob
+  /** The key's bytes as latin1; null for a job without a key, which waits for no other job. */
   readonly key: string | null
   readonly timestampMs: number
   readonly priority: number
   /** Size of its content. */
   readonly bytes: number
-  /** Its position among all jobs that this coordinator has admitted. */
+  /** Its position in the order in which this coordinator added jobs to KeyedJobs. */
   sequence: number
+  /** Whether the job has been delivered at least once. */
   hasBegun: boolean
-  /** Whether the job may be delivered now, and whether it still has an entry in a heap of ReadyLanes. */
+  /** Whether the job may be delivered now. */
   isReady: boolean
+  /** Whether the job has an entry in a heap of ReadyLanes. The entry may remain after `isReady` is cleared. */
   isInLane: boolean
 }
 
@@ -31,7 +33,7 @@ export class KeyOrder {
     return (job.key === null ? undefined : this.#jobsByKey.get(job.key)?.[0]) ?? job
   }
 
-  /** The jobs of a partition must be added in the order of their offsets. */
+  /** Inserts a job among the jobs of its key. The jobs of a partition must be added in the order of their offsets. */
   add(job: KeyedJob, partitionCount: number): void {
     if (job.key === null) return
     const jobs = this.#jobsByKey.get(job.key)
@@ -48,7 +50,7 @@ export class KeyOrder {
    * Removes a finished job.
    * @returns the job that is now first for its key.
    */
-  end(job: KeyedJob): KeyedJob | null {
+  remove(job: KeyedJob): KeyedJob | null {
     const jobs = job.key === null ? undefined : this.#jobsByKey.get(job.key)
     const position = jobs?.indexOf(job) ?? -1
     if (jobs === undefined || position < 0) return null
@@ -59,12 +61,12 @@ export class KeyOrder {
 }
 
 function overtakes(added: KeyedJob, other: KeyedJob, partitionCount: number): boolean {
-  if (added.known.partition === other.known.partition) return false
+  if (added.tracked.partition === other.tracked.partition) return false
   if (added.hasBegun !== other.hasBegun) return added.hasBegun
   if (added.timestampMs !== other.timestampMs) return added.timestampMs < other.timestampMs
   // On a timestamp tie, the job in the key's current partition is the later job. Producers switch to that partition
   // when they learn of added partitions, and never switch back.
   const currentPartition = partitionForKey(Buffer.from(added.key!, 'latin1'), partitionCount)
-  if (added.known.partition === currentPartition) return false
-  return other.known.partition === currentPartition || added.known.partition < other.known.partition
+  if (added.tracked.partition === currentPartition) return false
+  return other.tracked.partition === currentPartition || added.tracked.partition < other.tracked.partition
 }

@@ -1,5 +1,5 @@
 /**
- * Tracks the open jobs of a by-key queue, and which job of each key may be delivered next.
+ * Tracks the open jobs of a queue that is ordered by key, and which job of each key may be delivered next.
  *
  * ```
  *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the key's next job is ready
@@ -47,20 +47,20 @@ export class KeyedJobs {
   }
 
   /** Adds a new job, which must already be open in its ledger. */
-  admit(known: TrackedJob, content: JobContent): void {
-    const keyedJob = this.#keyedJobOf(known, content, false)
-    const former = this.#order.firstOf(keyedJob)
+  admit(tracked: TrackedJob, content: JobContent): void {
+    const keyedJob = this.#keyedJobOf(tracked, content, false)
+    const previousFirst = this.#order.firstOf(keyedJob)
     this.#add(keyedJob)
     if (this.#order.firstOf(keyedJob) !== keyedJob) return
-    this.lanes.remove(former)
+    this.lanes.remove(previousFirst)
     this.lanes.add(keyedJob)
   }
 
   /** Adds a job that the previous coordinator left open. */
-  restore(known: TrackedJob, content: JobContent): void {
-    const { attempts, crashCount } = known.job
-    const hasBegun = attempts > 0 || crashCount > 0 || this.#staged.has(known)
-    this.#restored?.push(this.#keyedJobOf(known, content, hasBegun))
+  restore(tracked: TrackedJob, content: JobContent): void {
+    const { attempts, crashCount } = tracked.job
+    const hasBegun = attempts > 0 || crashCount > 0 || this.#staged.has(tracked)
+    this.#restored?.push(this.#keyedJobOf(tracked, content, hasBegun))
   }
 
   /**
@@ -69,63 +69,65 @@ export class KeyedJobs {
    */
   endRestore(): boolean {
     if (this.#unsavedFinishCount > 0) return false
-    const keyedJobs = inEnqueueOrder((this.#restored ?? []).filter(({ known }) => this.#open.isOpen(known)))
+    const keyedJobs = inEnqueueOrder((this.#restored ?? []).filter(({ tracked }) => this.#open.isOpen(tracked)))
     this.#restored = null
     for (const keyedJob of keyedJobs) this.#add(keyedJob)
     for (const keyedJob of keyedJobs) {
-      const { known } = keyedJob
-      if (!this.#open.isWaiting(known)) continue
+      const { tracked } = keyedJob
+      if (!this.#open.isWaiting(tracked)) continue
       const isFirst = this.#order.firstOf(keyedJob) === keyedJob
       const mayRedeliver = isFirst && keyedJob.hasBegun
-      this.#open.ledgerOf(known).wait(known.job, mayRedeliver ? known.job.deadlineMs : Number.POSITIVE_INFINITY)
+      this.#open
+        .ledgerOf(tracked)
+        .setNotBefore(tracked.job, mayRedeliver ? tracked.job.deadlineMs : Number.POSITIVE_INFINITY)
       if (isFirst && !keyedJob.hasBegun) this.lanes.add(keyedJob)
     }
     return true
   }
 
   /** Whether the job has been delivered before and is first for its key. */
-  mayRedeliver(known: TrackedJob): boolean {
-    const keyedJob = this.#jobs.get(known)
+  mayRedeliver(tracked: TrackedJob): boolean {
+    const keyedJob = this.#jobs.get(tracked)
     return keyedJob?.hasBegun === true && this.#order.firstOf(keyedJob) === keyedJob
   }
 
   /** Withdraws the job from delivery. It blocks its key until it is finished. */
-  withdraw(known: TrackedJob): void {
-    const keyedJob = this.#jobs.get(known)
+  withdraw(tracked: TrackedJob): void {
+    const keyedJob = this.#jobs.get(tracked)
     if (keyedJob !== undefined) this.lanes.remove(keyedJob)
   }
 
   /** Unblocks the key once the job is saved as finished. Before that, a failover could redeliver it out of order. */
-  finish(known: TrackedJob, afterSave: AfterSave): void {
-    this.withdraw(known)
+  finish(tracked: TrackedJob, afterSave: AfterSave): void {
+    this.withdraw(tracked)
     this.#unsavedFinishCount++
-    afterSave.add(() => this.#unblockKey(known))
+    afterSave.add(() => this.#unblockKey(tracked))
   }
 
-  #unblockKey(known: TrackedJob): void {
+  #unblockKey(tracked: TrackedJob): void {
     this.#unsavedFinishCount--
-    const keyedJob = this.#jobs.get(known)
-    this.#jobs.delete(known)
-    const next = keyedJob === undefined ? null : this.#order.end(keyedJob)
+    const keyedJob = this.#jobs.get(tracked)
+    this.#jobs.delete(tracked)
+    const next = keyedJob === undefined ? null : this.#order.remove(keyedJob)
     // The next job may already be finished, condemned or staged.
-    if (next === null || !this.#open.isWaiting(next.known) || this.#staged.has(next.known)) return
-    if (next.hasBegun) this.#open.ledgerOf(next.known).wait(next.known.job, 0)
+    if (next === null || !this.#open.isWaiting(next.tracked) || this.#staged.has(next.tracked)) return
+    if (next.hasBegun) this.#open.ledgerOf(next.tracked).setNotBefore(next.tracked.job, 0)
     else this.lanes.add(next)
   }
 
   #add(keyedJob: KeyedJob): void {
     keyedJob.sequence = ++this.#sequence
-    this.#jobs.set(keyedJob.known, keyedJob)
+    this.#jobs.set(keyedJob.tracked, keyedJob)
     this.#order.add(keyedJob, this.#open.ledgers.length)
   }
 
-  #keyedJobOf(known: TrackedJob, content: JobContent, hasBegun: boolean): KeyedJob {
-    const ofPartition = known.partition < PRIORITY_COUNT ? known.partition : PRIORITIES.low
+  #keyedJobOf(tracked: TrackedJob, content: JobContent, hasBegun: boolean): KeyedJob {
+    const partitionPriority = tracked.partition < PRIORITY_COUNT ? tracked.partition : PRIORITIES.low
     return {
-      known,
+      tracked,
       key: keyOf(content),
       timestampMs: content.timestampMs,
-      priority: this.#hasPriorities ? (known.options?.priority ?? ofPartition) : PRIORITIES.normal,
+      priority: this.#hasPriorities ? (tracked.options?.priority ?? partitionPriority) : PRIORITIES.normal,
       bytes: sizeOf(content),
       sequence: 0,
       hasBegun,
@@ -137,11 +139,11 @@ export class KeyedJobs {
 
 /** Merges the partitions by timestamp, each in the order of its offsets. */
 function inEnqueueOrder(keyedJobs: KeyedJob[]): readonly KeyedJob[] {
-  keyedJobs.sort((a, b) => a.known.job.offset - b.known.job.offset)
+  keyedJobs.sort((a, b) => a.tracked.job.offset - b.tracked.job.offset)
   const latestMs = new Map<number, number>()
   const timed = keyedJobs.map((keyedJob) => {
-    const atMs = Math.max(keyedJob.timestampMs, latestMs.get(keyedJob.known.partition) ?? keyedJob.timestampMs)
-    latestMs.set(keyedJob.known.partition, atMs)
+    const atMs = Math.max(keyedJob.timestampMs, latestMs.get(keyedJob.tracked.partition) ?? keyedJob.timestampMs)
+    latestMs.set(keyedJob.tracked.partition, atMs)
     return { member: keyedJob, atMs }
   })
   return timed.sort((a, b) => a.atMs - b.atMs).map(({ member: keyedJob }) => keyedJob)

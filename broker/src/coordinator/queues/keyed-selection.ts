@@ -1,6 +1,6 @@
 /**
- * Selects the next undelivered job of a by-key queue. To make that choice, it admits as many jobs as needed: it moves
- * them from the buffer of new jobs into KeyedJobs, which orders them by key.
+ * Selects the next undelivered job of a queue that is ordered by key. To make that choice, it *admits* as many jobs as
+ * needed: it moves them from the buffer of new jobs into KeyedJobs, which orders them by key.
  *
  * An earlier job of the same key may lie in another partition. So with several partitions a job is selected only when
  * - the end offsets of all partitions were queried after it was admitted (a confirmation), and
@@ -12,7 +12,7 @@ import type { KeyedJob } from './key-order.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { NewJob } from './new-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
-import { type Claim, isIn, type TrackedJob } from './waiting-workers.ts'
+import { type Claim, includesPartition, type TrackedJob } from './waiting-workers.ts'
 
 export interface KeyedSelectionOptions {
   readonly open: OpenJobs
@@ -34,18 +34,21 @@ export class KeyedSelection {
   readonly #options: KeyedSelectionOptions
   #confirmedSequence = 0
   #requestedSequence = 0
-  #request: number | null = null
-  /** Set when a selection had to wait for a read; reset by the owner. */
+  #pendingTicket: number | null = null
+  /** Set when a selection had to wait for a read. JobAssigner resets it before each run. */
   isWaiting = false
 
   constructor(options: KeyedSelectionOptions) {
     this.#options = options
   }
 
-  /** The ticket of a confirmation that has become necessary since the last call. */
+  /**
+   * Returns a ticket if a confirmation has become necessary since the last call, else null. The ticket is the sequence
+   * number of the last admitted job, and must be passed to {@link confirm} once the end offsets have been queried.
+   */
   takeRequest(): number | null {
-    const request = this.#request
-    this.#request = null
+    const request = this.#pendingTicket
+    this.#pendingTicket = null
     return request
   }
 
@@ -64,21 +67,21 @@ export class KeyedSelection {
     }
     keyed.lanes.take(first, partitions)
     first.hasBegun = true
-    return first.known
+    return first.tracked
   }
 
   #first(partitions: Claim['partitions']): KeyedJob | null {
     const { keyed, backlog, open, hasPriorities, isBehind } = this.#options
-    const { fresh } = backlog
+    const { newJobs } = backlog
     const hasSeveralPartitions = open.ledgers.length > 1
     const lookahead = hasPriorities ? Number.POSITIVE_INFINITY : LOOKAHEAD_COUNT
     for (;;) {
       const first = keyed.lanes.first(partitions)
       if (first !== null && !hasSeveralPartitions) return first
-      if (first === null && fresh.countOf((partition) => isIn(partitions, partition)) === 0) return null
+      if (first === null && newJobs.countOf((partition) => includesPartition(partitions, partition)) === 0) return null
       if (
         hasSeveralPartitions &&
-        open.ledgers.some((_, partition) => fresh.of(partition).length === 0 && isBehind(partition))
+        open.ledgers.some((_, partition) => newJobs.of(partition).length === 0 && isBehind(partition))
       ) {
         this.isWaiting = true
         return null
@@ -87,7 +90,7 @@ export class KeyedSelection {
       if (next === null) return first
       const isPastLookahead = first !== null && keyed.sequence - first.sequence >= lookahead
       if (isPastLookahead && next.content.timestampMs > first.timestampMs) return first
-      fresh.shift(next.partition)
+      newJobs.shift(next.partition)
       if (!backlog.skip(next)) keyed.admit(open.add(next, open.ledgerOf(next).holdNew(next.offset)), next.content)
     }
   }
@@ -101,7 +104,7 @@ export class KeyedSelection {
     let earliest: NewJob | null = null
     let keyless: NewJob | null = null
     for (let partition = 0; partition < open.ledgers.length; partition++) {
-      const job = backlog.fresh.of(partition)[0]
+      const job = backlog.newJobs.of(partition)[0]
       if (job === undefined) continue
       if (earliest === null || job.content.timestampMs < earliest.content.timestampMs) earliest = job
       if (job.content.key === null && open.hasCapacity(partition)) keyless ??= job
@@ -114,18 +117,18 @@ export class KeyedSelection {
     if (key === null || open.ledgers.length === 1 || sequence <= this.#confirmedSequence) return true
     if (this.#requestedSequence === this.#confirmedSequence) {
       this.#requestedSequence = keyed.sequence
-      this.#request = keyed.sequence
+      this.#pendingTicket = keyed.sequence
     }
     return false
   }
 
   #isLoaded(first: KeyedJob): boolean {
     const { open, keyed } = this.#options
-    if (first.known.content !== null) return true
-    if (first.known.isLoading) return false
+    if (first.tracked.content !== null) return true
+    if (first.tracked.isLoading) return false
     let bytes = 0
-    for (const keyedJob of keyed.lanes.leading(first, LOAD_COUNT_MAX)) {
-      if (keyedJob.known.content === null) open.load(keyedJob.known)
+    for (const keyedJob of keyed.lanes.firstInLaneOf(first, LOAD_COUNT_MAX)) {
+      if (keyedJob.tracked.content === null) open.load(keyedJob.tracked)
       bytes += keyedJob.bytes
       if (bytes >= LOAD_BYTES_MAX) break
     }

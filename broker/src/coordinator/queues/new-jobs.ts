@@ -29,8 +29,8 @@ export class NewJobs {
   }
 
   /**
-   * Whether more jobs of a partition should be read. Always true for an empty one, so that no partition starves
-   * another.
+   * Whether more jobs of a partition should be read. Always true if none of its jobs is in memory, so that no partition
+   * starves another.
    */
   needsMore(partition: number): boolean {
     const { length } = this.#partitions[partition]!

@@ -1,4 +1,4 @@
-/** The coordinator's in-memory state of each job that is open in a ledger, with a bounded cache of their contents. */
+/** The coordinator's in-memory state of each open (dispatched but unfinished) job, with a bounded content cache. */
 import { invariant } from '@stratalog/proto'
 import { sizeOf } from './job-content.ts'
 import type { JobLedger } from './job-ledger.ts'
@@ -21,7 +21,7 @@ export class OpenJobs {
   /** The ledgers, indexed by partition. */
   readonly ledgers: JobLedger[] = []
   /** The state of each open job, by partition and then by offset. */
-  readonly known: Map<number, TrackedJob>[] = []
+  readonly tracked: Map<number, TrackedJob>[] = []
   /** The coordinator's epoch. */
   readonly epoch: number
   readonly #countMax: number
@@ -36,7 +36,7 @@ export class OpenJobs {
   /** Adds a partition. The contents of the ledger's open jobs are not loaded yet. */
   addPartition(ledger: JobLedger): void {
     const partition = this.ledgers.push(ledger) - 1
-    this.known.push(new Map(Array.from(ledger.openJobs(), (job) => [job.offset, trackedJob(partition, job, null)])))
+    this.tracked.push(new Map(Array.from(ledger.openJobs(), (job) => [job.offset, trackedJob(partition, job, null)])))
   }
 
   /** Whether another job of the partition may be opened. */
@@ -45,11 +45,11 @@ export class OpenJobs {
   }
 
   get({ partition, offset }: JobPosition): TrackedJob | undefined {
-    return this.known[partition]?.get(offset)
+    return this.tracked[partition]?.get(offset)
   }
 
   *all(): Generator<TrackedJob> {
-    for (const jobs of this.known) yield* jobs.values()
+    for (const jobs of this.tracked) yield* jobs.values()
   }
 
   /**
@@ -57,33 +57,33 @@ export class OpenJobs {
    * @param job its entry in the ledger.
    */
   add(loaded: NewJob, job: Job): TrackedJob {
-    const known = trackedJob(loaded.partition, job, loaded)
-    this.known[loaded.partition]!.set(loaded.offset, known)
-    this.cache(known, loaded.content, false)
-    return known
+    const tracked = trackedJob(loaded.partition, job, loaded)
+    this.tracked[loaded.partition]!.set(loaded.offset, tracked)
+    this.cache(tracked, loaded.content, false)
+    return tracked
   }
 
-  delete(known: TrackedJob): void {
-    this.known[known.partition]!.delete(known.job.offset)
-    if (known.content !== null) this.#cachedBytes -= sizeOf(known.content)
-    known.content = null
+  delete(tracked: TrackedJob): void {
+    this.tracked[tracked.partition]!.delete(tracked.job.offset)
+    if (tracked.content !== null) this.#cachedBytes -= sizeOf(tracked.content)
+    tracked.content = null
   }
 
   /**
    * Caches the content if there is capacity.
-   * @param isNeeded the job is about to be delivered, so the limit does not apply.
+   * @param isNeeded whether the job is about to be delivered, in which case the size limit does not apply.
    */
-  cache(known: TrackedJob, content: JobContent, isNeeded: boolean): void {
+  cache(tracked: TrackedJob, content: JobContent, isNeeded: boolean): void {
     const bytes = sizeOf(content)
-    if (known.content !== null || (this.#cachedBytes + bytes > CACHE_BYTES_MAX && !isNeeded)) return
+    if (tracked.content !== null || (this.#cachedBytes + bytes > CACHE_BYTES_MAX && !isNeeded)) return
     this.#cachedBytes += bytes
-    known.content = content
+    tracked.content = content
   }
 
   /** Requests the content from the log, unless that is in progress. */
-  load(known: TrackedJob): void {
-    if (!known.isLoading) this.#missing.push(positionOf(known))
-    known.isLoading = true
+  load(tracked: TrackedJob): void {
+    if (!tracked.isLoading) this.#missing.push(positionOf(tracked))
+    tracked.isLoading = true
   }
 
   /** The requests of {@link load} since the last call. */
@@ -97,8 +97,8 @@ export class OpenJobs {
     return this.ledgers[partition]!.find(job.offset) === job
   }
 
-  isWaiting(known: TrackedJob): boolean {
-    return !known.job.isTaken && this.isOpen(known)
+  isWaiting(tracked: TrackedJob): boolean {
+    return !tracked.job.isTaken && this.isOpen(tracked)
   }
 
   idOf({ partition, job }: TrackedJob): DeliveryId {
@@ -114,9 +114,12 @@ export class OpenJobs {
     let cachedBytes = 0
     for (const [partition, ledger] of this.ledgers.entries()) {
       ledger.checkInvariants()
-      const known = this.known[partition]!
-      invariant(known.size === ledger.openCount, () => `${known.size} jobs are tracked, ${ledger.openCount} are open`)
-      for (const { job, content, worker } of known.values()) {
+      const tracked = this.tracked[partition]!
+      invariant(
+        tracked.size === ledger.openCount,
+        () => `${tracked.size} jobs are tracked, ${ledger.openCount} are open`,
+      )
+      for (const { job, content, worker } of tracked.values()) {
         invariant(
           ledger.find(job.offset) === job,
           () => `the job at ${job.offset} is tracked but not open in its ledger`,

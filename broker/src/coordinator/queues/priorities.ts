@@ -15,7 +15,10 @@ export class PriorityScheduler {
   /** The number of jobs that have overtaken each priority since it was last served, indexed by priority. */
   readonly #overtakenCounts: number[] = []
 
-  /** @param ready the priorities that have jobs, highest first. */
+  /**
+   * Returns the priority to serve next.
+   * @param ready the priorities that have jobs, highest first.
+   */
   next(ready: readonly number[]): number | undefined {
     return ready.find((each) => (this.#overtakenCounts[each] ?? 0) >= OVERTAKEN_COUNT_MAX) ?? ready[0]
   }

@@ -53,7 +53,7 @@ export type Outcome =
   | { readonly kind: 'retry'; readonly delayMs: number | null; readonly error?: JobError }
   /** Moves the job to the dead-letter queue. */
   | { readonly kind: 'fail'; readonly reason: string; readonly error?: JobError }
-  /** Progress as JSON. Also extends the lock. */
+  /** Reports progress, as JSON. Also extends the lock. */
   | { readonly kind: 'progress'; readonly progress: string }
   /** Renews the job's lock. */
   | { readonly kind: 'extend' }
@@ -75,7 +75,7 @@ export interface DeadJob {
   readonly delivery: DeliveryId
   /** Null if the content is not cached. */
   readonly content: JobContent | null
-  /** The reason given with `fail`, else the message of the last attempt's error, else the broker's own. */
+  /** The reason given with `fail`, else the message of the last attempt's error, else a text from the broker. */
   readonly reason: string
   /** The error of the last attempt, if its worker reported one. */
   readonly error?: JobError
@@ -97,7 +97,7 @@ export interface DispatchEffects {
 
 /** Limits the bytes that a worker receives. */
 export interface DeliveryBudget {
-  /** Checked before each job. While it is false, jobs go to other workers. */
+  /** Whether the worker can receive another job. Checked before each job; while false, jobs go to other workers. */
   hasCapacity(): boolean
   charge(content: JobContent): void
 }

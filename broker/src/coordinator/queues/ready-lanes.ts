@@ -1,11 +1,11 @@
 /**
- * The ready jobs of a by-key queue: undelivered jobs that are first for their key. A lane is a heap of the ready jobs
- * of one priority and partition, in the order in which the coordinator admitted them.
+ * The ready jobs of a queue that is ordered by key: undelivered jobs that are first for their key. A *lane* is a heap
+ * of the ready jobs of one priority and partition, in the order in which they were added to KeyedJobs.
  */
 import { Heap } from '../consumer-groups/heap.ts'
 import type { KeyedJob } from './key-order.ts'
 import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityScheduler } from './priorities.ts'
-import { type Claim, isIn } from './waiting-workers.ts'
+import { type Claim, includesPartition } from './waiting-workers.ts'
 
 /**
  * A removed job stays in its lane until it reaches the front. All lanes are compacted when removed jobs outnumber
@@ -38,7 +38,7 @@ export class ReadyLanes {
     keyedJob.isReady = false
     this.#count--
     if (++this.#staleCount <= STALE_COUNT_MAX + this.#count) return
-    for (const lanes of this.#lanes) for (const lane of lanes.values()) this.#leading(lane, Number.POSITIVE_INFINITY)
+    for (const lanes of this.#lanes) for (const lane of lanes.values()) this.#firstJobs(lane, Number.POSITIVE_INFINITY)
   }
 
   /** The next job to deliver. */
@@ -54,11 +54,12 @@ export class ReadyLanes {
   }
 
   /** The first `count` jobs of the given job's lane. */
-  leading(keyedJob: KeyedJob, count: number): readonly KeyedJob[] {
-    return this.#leading(this.#laneOf(keyedJob), count)
+  firstInLaneOf(keyedJob: KeyedJob, count: number): readonly KeyedJob[] {
+    return this.#firstJobs(this.#laneOf(keyedJob), count)
   }
 
-  #leading(lane: Heap<KeyedJob>, count: number): readonly KeyedJob[] {
+  /** Returns the first `count` ready jobs of a lane, and drops the removed jobs that it passes. */
+  #firstJobs(lane: Heap<KeyedJob>, count: number): readonly KeyedJob[] {
     const keyedJobs: KeyedJob[] = []
     while (keyedJobs.length < count && this.#front(lane) !== undefined) keyedJobs.push(lane.pop()!)
     for (const keyedJob of keyedJobs) lane.push(keyedJob)
@@ -72,7 +73,7 @@ export class ReadyLanes {
   #firstOf(priority: number, partitions: Claim['partitions']): KeyedJob | null {
     let first: KeyedJob | null = null
     for (const [partition, lane] of this.#lanes[priority]!) {
-      const front = isIn(partitions, partition) ? this.#front(lane) : undefined
+      const front = includesPartition(partitions, partition) ? this.#front(lane) : undefined
       if (front !== undefined && (first === null || front.sequence < first.sequence)) first = front
     }
     return first
@@ -86,10 +87,10 @@ export class ReadyLanes {
     return lane.top
   }
 
-  #laneOf({ priority, known }: KeyedJob): Heap<KeyedJob> {
+  #laneOf({ priority, tracked }: KeyedJob): Heap<KeyedJob> {
     const lanes = this.#lanes[priority]!
-    const lane = lanes.get(known.partition) ?? new Heap<KeyedJob>((left, right) => left.sequence < right.sequence)
-    lanes.set(known.partition, lane)
+    const lane = lanes.get(tracked.partition) ?? new Heap<KeyedJob>((left, right) => left.sequence < right.sequence)
+    lanes.set(tracked.partition, lane)
     return lane
   }
 }

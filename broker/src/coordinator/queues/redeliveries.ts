@@ -1,6 +1,6 @@
 /** Jobs that are due for redelivery and whose contents are in memory, in the order in which they became due. */
 import type { OpenJobs } from './open-jobs.ts'
-import { type Claim, isIn, type TrackedJob } from './waiting-workers.ts'
+import { type Claim, includesPartition, type TrackedJob } from './waiting-workers.ts'
 
 export class Redeliveries {
   readonly #open: OpenJobs
@@ -16,9 +16,9 @@ export class Redeliveries {
     return this.#jobs.filter(({ partition }) => partitions.has(partition)).length
   }
 
-  add(known: TrackedJob): void {
-    if (!known.isQueued) this.#jobs.push(known)
-    known.isQueued = true
+  add(tracked: TrackedJob): void {
+    if (!tracked.isQueued) this.#jobs.push(tracked)
+    tracked.isQueued = true
   }
 
   has(partitions: Claim['partitions']): boolean {
@@ -28,21 +28,21 @@ export class Redeliveries {
   take(partitions: Claim['partitions']): TrackedJob | null {
     const position = this.#positionOfFirst(partitions)
     if (position < 0) return null
-    const known = this.#jobs.splice(position, 1)[0]!
-    known.isQueued = false
-    return known
+    const tracked = this.#jobs.splice(position, 1)[0]!
+    tracked.isQueued = false
+    return tracked
   }
 
-  /** Drops the jobs that no longer wait. */
+  /** Drops the jobs that were taken or finished after they were queued. */
   prune(): void {
-    this.#jobs = this.#jobs.filter((known) => this.#open.isWaiting(known))
+    this.#jobs = this.#jobs.filter((tracked) => this.#open.isWaiting(tracked))
   }
 
   #positionOfFirst(partitions: Claim['partitions']): number {
     for (let position = 0; position < this.#jobs.length; ) {
-      const known = this.#jobs[position]!
-      if (!this.#open.isWaiting(known)) this.#jobs.splice(position, 1)
-      else if (isIn(partitions, known.partition)) return position
+      const tracked = this.#jobs[position]!
+      if (!this.#open.isWaiting(tracked)) this.#jobs.splice(position, 1)
+      else if (includesPartition(partitions, tracked.partition)) return position
       else position++
     }
     return -1

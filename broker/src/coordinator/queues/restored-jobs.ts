@@ -1,8 +1,8 @@
 /**
  * Reads the jobs that the previous coordinator left open, because their keys and options are not stored with the group.
  *
- * Urgent jobs, which must be delivered before new ones, are read first. In a by-key queue all open jobs are urgent. In
- * other queues, only jobs that can be redelivered immediately are.
+ * Urgent jobs, which must be delivered before new ones, are read first. In a queue that is ordered by key, all open
+ * jobs are urgent. In other queues, only the jobs that can be redelivered immediately are urgent.
  */
 import type { Backlog } from './backlog.ts'
 import type { JobPolicy } from './job-policy.ts'
@@ -37,15 +37,15 @@ export class RestoredJobs {
     this.#later = open.ledgers.map(() => [])
     const jobs = [...open.all()]
     const inFlightCount = jobs.filter(({ job }) => job.storedDelivery !== null).length
-    for (const known of jobs) {
-      const { isTaken, deadlineMs, storedDelivery } = known.job
-      if (isTaken) transitions.resumeCondemned(known)
-      known.isPrefetched = storedDelivery === 'prefetched'
-      known.hadNeighbours = inFlightCount > 1
-      if (keyed === null && deadlineMs > 0) this.#later[known.partition]!.push(known)
+    for (const tracked of jobs) {
+      const { isTaken, deadlineMs, storedDelivery } = tracked.job
+      if (isTaken) transitions.resumeCondemned(tracked)
+      tracked.isPrefetched = storedDelivery === 'prefetched'
+      tracked.hadNeighbours = inFlightCount > 1
+      if (keyed === null && deadlineMs > 0) this.#later[tracked.partition]!.push(tracked)
       else {
-        this.#urgent[known.partition]!.add(known)
-        open.load(known)
+        this.#urgent[tracked.partition]!.add(tracked)
+        open.load(tracked)
       }
     }
   }
@@ -56,26 +56,26 @@ export class RestoredJobs {
   }
 
   /** Whether new jobs of the partition wait for a read. */
-  holdsBack(partition: number): boolean {
+  withholdsNewJobs(partition: number): boolean {
     return !this.#isComplete && (this.#urgent[partition]?.size ?? 0) > 0
   }
 
   /** Adds the content of a restored job that is still open. */
-  read(known: TrackedJob, content: JobContent): void {
+  addContent(tracked: TrackedJob, content: JobContent): void {
     const { open, policy, transitions, backlog, keyed, staged } = this.#options
-    const { job } = known
-    known.timestampMs = content.timestampMs
-    known.options = policy.optionsOf(content)
-    open.cache(known, content, keyed === null && job.deadlineMs === 0)
-    backlog.scanBy(policy.expiryMs(content.timestampMs, known.options))
-    keyed?.restore(known, content)
+    const { job } = tracked
+    tracked.timestampMs = content.timestampMs
+    tracked.options = policy.optionsOf(content)
+    open.cache(tracked, content, keyed === null && job.deadlineMs === 0)
+    backlog.scheduleScanBy(policy.expiryMs(content.timestampMs, tracked.options))
+    keyed?.restore(tracked, content)
     if (job.isTaken) return
-    const ledger = open.ledgerOf(known)
-    if (job.storedDelivery === null) ledger.wait(job, job.deadlineMs)
-    else if (staged.has(known)) ledger.forgetDelivery(job)
+    const ledger = open.ledgerOf(tracked)
+    if (job.storedDelivery === null) ledger.setNotBefore(job, job.deadlineMs)
+    else if (staged.has(tracked)) ledger.forgetDelivery(job)
     else {
       ledger.resumeDelivery(job)
-      transitions.interrupt(known, 'the broker stopped while a worker held the job')
+      transitions.interrupt(tracked, 'the broker stopped while a worker held the job')
     }
   }
 
@@ -84,11 +84,11 @@ export class RestoredJobs {
     if (this.#isComplete) return
     const { open, keyed } = this.#options
     for (const [partition, urgent] of this.#urgent.entries()) {
-      for (const known of urgent) {
-        if (known.timestampMs === null && open.isOpen(known)) break
-        urgent.delete(known)
+      for (const tracked of urgent) {
+        if (tracked.timestampMs === null && open.isOpen(tracked)) break
+        urgent.delete(tracked)
       }
-      if (urgent.size === 0) for (const known of this.#later[partition]!.splice(0)) open.load(known)
+      if (urgent.size === 0) for (const tracked of this.#later[partition]!.splice(0)) open.load(tracked)
     }
     this.#isComplete = this.#urgent.every(({ size }) => size === 0) && (keyed?.endRestore() ?? true)
   }

@@ -26,9 +26,10 @@ interface TransactionJobs {
 }
 
 export interface UnstagedJob {
-  readonly known: TrackedJob
+  readonly tracked: TrackedJob
+  /** Whether the transaction committed, which finishes the job. */
   readonly isDone: boolean
-  /** See {@link StagedJobs.postpone}. */
+  /** The action to run if the transaction aborted; see {@link StagedJobs.postpone}. */
   readonly postponed: (() => void) | null
 }
 
@@ -39,23 +40,23 @@ export class StagedJobs {
   readonly #byProducer = new Map<number, readonly TransactionJobs[]>()
   #abandoned: TransactionId[] = []
 
-  /** @param ledgers by partition. */
+  /** @param ledgers the ledgers, indexed by partition. */
   constructor(ledgers: readonly JobLedger[], afterSave: AfterSave) {
     this.#ledgers = ledgers
     this.#afterSave = afterSave
   }
 
-  has(known: TrackedJob): boolean {
-    return this.#stageOf.has(known)
+  has(tracked: TrackedJob): boolean {
+    return this.#stageOf.has(tracked)
   }
 
-  isIn(transaction: TransactionId, known: TrackedJob): boolean {
-    return isSameTransaction(this.#stageOf.get(known)?.transaction ?? null, transaction)
+  isIn(transaction: TransactionId, tracked: TrackedJob): boolean {
+    return isSameTransaction(this.#stageOf.get(tracked)?.transaction ?? null, transaction)
   }
 
   /** Whether the worker no longer holds the job, and an action is deferred until its transaction aborts. */
-  isPostponed(known: TrackedJob): boolean {
-    return (this.#stageOf.get(known)?.jobs.get(known) ?? null) !== null
+  isPostponed(tracked: TrackedJob): boolean {
+    return (this.#stageOf.get(tracked)?.jobs.get(tracked) ?? null) !== null
   }
 
   /** Stages a taken job. Errors: CONCURRENT_TRANSACTIONS while another transaction with this job may still commit. */
@@ -75,10 +76,10 @@ export class StagedJobs {
   restore({ transaction, jobs }: JobStaging, open: ReadonlyArray<ReadonlyMap<number, TrackedJob>>): void {
     for (const { partition, offsets } of jobs) {
       for (const offset of offsets) {
-        const known = open[partition]?.get(offset)
-        if (known === undefined || known.job.isTaken) continue
-        this.#ledgers[partition]!.wait(known.job, Number.POSITIVE_INFINITY)
-        this.#add(known, transaction)
+        const tracked = open[partition]?.get(offset)
+        if (tracked === undefined || tracked.job.isTaken) continue
+        this.#ledgers[partition]!.setNotBefore(tracked.job, Number.POSITIVE_INFINITY)
+        this.#add(tracked, transaction)
       }
     }
   }
@@ -107,11 +108,11 @@ export class StagedJobs {
   }
 
   /** Removes a job that is done or permanently dropped. */
-  remove(known: TrackedJob): void {
-    const stage = this.#stageOf.get(known)
+  remove(tracked: TrackedJob): void {
+    const stage = this.#stageOf.get(tracked)
     if (stage === undefined) return
-    this.#stageOf.delete(known)
-    stage.jobs.delete(known)
+    this.#stageOf.delete(tracked)
+    stage.jobs.delete(tracked)
   }
 
   /** Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. */
@@ -123,8 +124,8 @@ export class StagedJobs {
     return stages.flatMap(({ transaction, jobs }) => {
       if (transaction.producerEpoch >= raisedEpoch) return []
       const isDone = outcome === 'commit' && transaction.producerEpoch === raisedEpoch - 1
-      for (const known of jobs.keys()) this.#stageOf.delete(known)
-      return Array.from(jobs, ([known, postponed]) => ({ known, isDone, postponed }))
+      for (const tracked of jobs.keys()) this.#stageOf.delete(tracked)
+      return Array.from(jobs, ([tracked, postponed]) => ({ tracked, isDone, postponed }))
     })
   }
 
@@ -140,15 +141,15 @@ export class StagedJobs {
     })
   }
 
-  #add(known: TrackedJob, { producerId, producerEpoch }: TransactionId): TransactionJobs {
+  #add(tracked: TrackedJob, { producerId, producerEpoch }: TransactionId): TransactionJobs {
     const others = this.#byProducer.get(producerId) ?? []
     let stage = others.find(({ transaction }) => transaction.producerEpoch === producerEpoch)
     if (stage === undefined) {
       stage = { transaction: { producerId, producerEpoch }, jobs: new Map(), unsaved: [] }
       this.#byProducer.set(producerId, [...others, stage])
     }
-    stage.jobs.set(known, null)
-    this.#stageOf.set(known, stage)
+    stage.jobs.set(tracked, null)
+    this.#stageOf.set(tracked, stage)
     return stage
   }
 

@@ -6,7 +6,7 @@
  */
 import type { OpenJob } from '../consumer-groups/group-records.ts'
 
-/** How a job was delivered. The worker starts a requested job at once, but may not have started a prefetched one. */
+/** How a job was delivered. The worker starts a requested job immediately, but a prefetched one may wait. */
 export type DeliveryKind = 'requested' | 'prefetched'
 
 /** An open job's entry in a JobLedger. Only the ledger changes it. */
@@ -34,8 +34,9 @@ export interface Job {
 /** A job whose `crashCount` reaches this value is delivered alone (crash-isolation.ts). */
 export const SUSPECT_CRASH_COUNT = 2
 
-/** Marks a job that is being dead-lettered. */
+/** The `notBeforeMs` of a job that is being dead-lettered. */
 const NEVER_MS = Number.MAX_SAFE_INTEGER
+/** This mask and the next three flags are the bits of a `notBeforeMs` below {@link FLAGS_END}. */
 const CRASH_COUNT_MASK = 3
 const IN_FLIGHT = 4
 const PREFETCHED = 8
@@ -58,8 +59,8 @@ export function storedJob(job: Job): OpenJob {
     }
   }
   if (isTaken) return { offset, attempts: attempts - 1, notBeforeMs: crashCount }
-  const isDate = deadlineMs >= FLAGS_END && deadlineMs !== Number.POSITIVE_INFINITY
-  return { offset, attempts, notBeforeMs: isDate ? deadlineMs : crashCount }
+  const isTimestamp = deadlineMs >= FLAGS_END && deadlineMs !== Number.POSITIVE_INFINITY
+  return { offset, attempts, notBeforeMs: isTimestamp ? deadlineMs : crashCount }
 }
 
 export function restoredJob({ offset, attempts, notBeforeMs }: OpenJob): Job {

@@ -12,21 +12,21 @@ interface Batch {
 }
 
 export class UnsentDeliveries {
-  readonly #open: OpenJobs
+  readonly #openJobs: OpenJobs
   readonly #afterSave: AfterSave
   readonly #batches = new Set<Batch>()
   #saved: Batch[] = []
 
   constructor(open: OpenJobs, afterSave: AfterSave) {
-    this.#open = open
+    this.#openJobs = open
     this.#afterSave = afterSave
   }
 
   add(claim: Claim, deliveries: readonly Delivery[]): void {
     for (const delivery of deliveries) {
-      const known = this.#open.get(delivery)!
-      known.isUnsent = true
-      this.#open.ledgerOf(known).storeDelivery(known.job, known.isPrefetched ? 'prefetched' : 'requested')
+      const tracked = this.#openJobs.get(delivery)!
+      tracked.isUnsent = true
+      this.#openJobs.ledgerOf(tracked).storeDelivery(tracked.job, tracked.isPrefetched ? 'prefetched' : 'requested')
     }
     const batch = { claim, deliveries }
     this.#batches.add(batch)
@@ -45,7 +45,7 @@ export class UnsentDeliveries {
   cancel(isCancelled: (claim: Claim) => boolean): readonly TrackedJob[] {
     const batches = [...this.#batches].filter(({ claim }) => isCancelled(claim))
     for (const batch of batches) this.#batches.delete(batch)
-    return batches.flatMap(({ deliveries }) => deliveries.flatMap((delivery) => this.#unsent(delivery) ?? []))
+    return batches.flatMap(({ deliveries }) => deliveries.flatMap((delivery) => this.#findUnsentJob(delivery) ?? []))
   }
 
   /**
@@ -57,19 +57,19 @@ export class UnsentDeliveries {
       if (!this.#batches.delete(batch)) continue
       const { claim } = batch
       const deliveries = batch.deliveries.flatMap((delivery) => {
-        const known = this.#unsent(delivery)
-        if (known === null) return []
-        known.isUnsent = false
-        this.#open.ledgerOf(known).extend(known.job, nowMs + known.lockMs)
-        return [{ ...delivery, lockedUntilMs: known.job.deadlineMs }]
+        const tracked = this.#findUnsentJob(delivery)
+        if (tracked === null) return []
+        tracked.isUnsent = false
+        this.#openJobs.ledgerOf(tracked).extend(tracked.job, nowMs + tracked.lockMs)
+        return [{ ...delivery, lockedUntilMs: tracked.job.deadlineMs }]
       })
       if (!claim.isOnce) refund(claim, batch.deliveries.length - deliveries.length)
       if (deliveries.length > 0 || claim.isOnce) claim.deliver(deliveries)
     }
   }
 
-  #unsent(delivery: Delivery): TrackedJob | null {
-    const known = this.#open.get(delivery)
-    return known?.isUnsent === true && known.job.attempts === delivery.attempt ? known : null
+  #findUnsentJob(delivery: Delivery): TrackedJob | null {
+    const tracked = this.#openJobs.get(delivery)
+    return tracked?.isUnsent === true && tracked.job.attempts === delivery.attempt ? tracked : null
   }
 }

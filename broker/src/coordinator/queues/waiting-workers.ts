@@ -16,7 +16,8 @@ export interface TrackedJob {
   /** The lock duration of the current delivery. */
   lockMs: number
   /**
-   * The permission of the worker that last took or failed the job. Kept here because the lock may outlive the worker.
+   * The dead-letter permission of the worker that last took or failed the job. It is kept here because the lock may
+   * outlive the worker.
    */
   mayDeadLetter: WorkerOptions['mayDeadLetter']
   /** Whether the job's delivery count is saved. The job is not redelivered until it is. */
@@ -27,13 +28,11 @@ export interface TrackedJob {
   isLoading: boolean
   /** Whether it is queued in Redeliveries. */
   isQueued: boolean
-  /** Whether it is taken, but its worker receives it only after the next save. */
+  /** Whether the job is assigned to a worker but is sent only after the next save. */
   isUnsent: boolean
-  /**
-   * `isPrefetched`: whether the last delivery was prefetched. `hadNeighbours`: whether the worker may have held other
-   * jobs at the same time. Both affect whether the job is blamed for a crash (crash-isolation.ts).
-   */
+  /** Whether the last delivery was prefetched. Affects whether a crash is blamed on the job (crash-isolation.ts). */
   isPrefetched: boolean
+  /** Whether the worker may have held other jobs at the same time. This also affects the blame for a crash. */
   hadNeighbours: boolean
   /** See JobStatus. */
   progress: string | null
@@ -58,7 +57,7 @@ export class Worker {
   readonly claim: Claim
   /** The claim for prefetched jobs, which is served only when no other claim waits. */
   readonly prefetchClaim: Claim
-  /** The jobs that it holds. */
+  /** The jobs that the worker holds. */
   readonly taken: Set<TrackedJob> = new Set()
 
   constructor(options: WorkerOptions) {
@@ -119,7 +118,7 @@ export class WaitingWorkers {
   }
 
   /** Whether the worker may receive jobs. Of the exclusive workers, only the active one may. */
-  mayWork(worker: Worker): boolean {
+  mayReceiveJobs(worker: Worker): boolean {
     if (!worker.options.isExclusive) return true
     this.#activeExclusive ??= worker
     return worker === this.#activeExclusive
@@ -129,7 +128,8 @@ export class WaitingWorkers {
   competingCount(partitions: Claim['partitions']): number {
     if (partitions === null) return this.#claims.length
     const wanted = [...partitions]
-    return this.#claims.filter((claim) => wanted.some((partition) => isIn(claim.partitions, partition))).length
+    return this.#claims.filter((claim) => wanted.some((partition) => includesPartition(claim.partitions, partition)))
+      .length
   }
 }
 
@@ -137,6 +137,6 @@ export function positionOf({ partition, job }: TrackedJob): JobPosition {
   return { partition, offset: job.offset }
 }
 
-export function isIn(partitions: Claim['partitions'], partition: number): boolean {
+export function includesPartition(partitions: Claim['partitions'], partition: number): boolean {
   return partitions === null || partitions.has(partition)
 }

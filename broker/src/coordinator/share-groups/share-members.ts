@@ -17,7 +17,7 @@ export interface ShareHeartbeat {
   readonly memberEpoch: number
   /** Null = unchanged. */
   readonly topics: readonly string[] | null
-  /** Null = unchanged, or none. */
+  /** Null if the rack is unchanged or the member has none. */
   readonly rack: string | null
   readonly clientId: string
   /** Address and port. */
@@ -83,8 +83,8 @@ export class ShareMembers {
    */
   heartbeat(request: ShareHeartbeat, nowMs: number): ShareMember | StratalogError | null {
     const { memberId, memberEpoch } = request
-    const former = this.#members.get(memberId)
-    const invalid = invalidFieldOf(request)
+    const existing = this.#members.get(memberId)
+    const invalid = checkFields(request)
     if (invalid !== null) return invalid
     if (memberEpoch === LEAVE_EPOCH) {
       this.remove(memberId)
@@ -92,28 +92,31 @@ export class ShareMembers {
     }
     // An invalid topic name is accepted and treated like a topic that does not exist.
     const topics = request.topics?.filter((name) => name !== '' && name.length <= TOPIC_NAME_CHARS_MAX) ?? null
-    const error = this.#checkHeartbeat({ ...request, topics }, former)
+    const error = this.#checkHeartbeat({ ...request, topics }, existing)
     if (error !== null) return error
-    const known = memberEpoch === JOIN_EPOCH ? undefined : former
+    const continuing = memberEpoch === JOIN_EPOCH ? undefined : existing
     const member: Member = {
       memberId,
       clientId: request.clientId,
       address: request.address,
-      rack: request.rack ?? known?.rack ?? null,
-      topics: topics ?? known?.topics ?? [],
-      epoch: former?.epoch ?? 0,
-      assigned: former?.assigned ?? [],
+      rack: request.rack ?? continuing?.rack ?? null,
+      topics: topics ?? continuing?.topics ?? [],
+      epoch: existing?.epoch ?? 0,
+      assigned: existing?.assigned ?? [],
       deadlineMs: nowMs + this.#limits.sessionTimeoutMs,
     }
     this.#members.set(memberId, member)
     return member
   }
 
-  /** @param topics the existing topics that the member subscribes to. */
+  /**
+   * Sets the member's assignment, and gives the member a new epoch if the assignment changed.
+   * @param topics the existing topics that the member subscribes to.
+   */
   assign(memberId: string, topics: readonly AssignedTopic[]): ShareMember | null {
     const member = this.#members.get(memberId)
     if (member === undefined) return null
-    if (member.epoch > 0 && isSame(member.assigned, topics)) return member
+    if (member.epoch > 0 && isSameAssignment(member.assigned, topics)) return member
     const changed = { ...member, assigned: topics, epoch: ++this.#epoch }
     this.#members.set(memberId, changed)
     return changed
@@ -134,16 +137,16 @@ export class ShareMembers {
     for (const [memberId, { deadlineMs }] of this.#members) if (deadlineMs <= nowMs) this.#members.delete(memberId)
   }
 
-  #checkHeartbeat(request: ShareHeartbeat, former: Member | undefined): StratalogError | null {
+  #checkHeartbeat(request: ShareHeartbeat, existing: Member | undefined): StratalogError | null {
     const { groupId, memberId, memberEpoch, topics, rack, clientId } = request
-    if (memberEpoch !== JOIN_EPOCH && former === undefined) {
+    if (memberEpoch !== JOIN_EPOCH && existing === undefined) {
       return new StratalogError('UNKNOWN_MEMBER_ID', `member ${memberId} is not in group ${groupId}: join again`)
     }
-    if (former !== undefined && memberEpoch > former.epoch) {
-      const text = `member_epoch is ${memberEpoch}, but member ${memberId} has epoch ${former.epoch}: join again`
+    if (existing !== undefined && memberEpoch > existing.epoch) {
+      const text = `member_epoch is ${memberEpoch}, but member ${memberId} has epoch ${existing.epoch}: join again`
       return new StratalogError('FENCED_MEMBER_EPOCH', text)
     }
-    if (former === undefined && this.#members.size >= this.#limits.groupSizeMax) {
+    if (existing === undefined && this.#members.size >= this.#limits.groupSizeMax) {
       return new StratalogError(
         'GROUP_MAX_SIZE_REACHED',
         `group ${groupId} has reached its limit of ${this.#members.size} members`,
@@ -155,7 +158,7 @@ export class ShareMembers {
   }
 }
 
-function invalidFieldOf({ groupId, memberId, memberEpoch, topics, rack }: ShareHeartbeat): StratalogError | null {
+function checkFields({ groupId, memberId, memberEpoch, topics, rack }: ShareHeartbeat): StratalogError | null {
   const invalid = (field: string, problem: string): StratalogError =>
     new StratalogError('INVALID_REQUEST', `${field} ${problem}`, { metadata: { field } })
   if (memberId.trim() === '' || memberId.length > MEMBER_ID_CHARS_MAX) {
@@ -170,7 +173,7 @@ function invalidFieldOf({ groupId, memberId, memberEpoch, topics, rack }: ShareH
   return lacksTopics ? invalid('subscribed_topic_names', 'must name a topic when a member joins') : null
 }
 
-function isSame(left: readonly AssignedTopic[], right: readonly AssignedTopic[]): boolean {
+function isSameAssignment(left: readonly AssignedTopic[], right: readonly AssignedTopic[]): boolean {
   return (
     left.length === right.length &&
     left.every(({ topicId, partitionCount }, i) => {

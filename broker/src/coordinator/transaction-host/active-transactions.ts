@@ -54,7 +54,7 @@ const PENDING_BYTES_MAX = 8 * 1024 * 1024
 const FRESH_ID_COUNT = 200
 /** The live records are rewritten when the log has grown by this multiple of their size. */
 const LOG_GROWTH_FACTOR = 4
-const REWRITE_BATCH_COUNT = 500
+const PRODUCERS_PER_REWRITE_BATCH = 500
 
 export class ActiveTransactions {
   /** The leader epoch of this term. */
@@ -66,8 +66,8 @@ export class ActiveTransactions {
   #refill: Promise<void> | null = null
   #isRewriting = false
   /** Log size after the last rewrite. */
-  #rewrittenBytes = 0
-  #ended: StratalogError | null = null
+  #logBytesAfterRewrite = 0
+  #endError: StratalogError | null = null
   /** Callbacks that reject pending leadership confirmations when the term ends. */
   readonly #confirmations = new Set<(error: StratalogError) => void>()
 
@@ -85,20 +85,20 @@ export class ActiveTransactions {
 
   /** Whether the term has ended or the in-memory state was discarded. */
   get isOver(): boolean {
-    return this.#ended !== null
+    return this.#endError !== null
   }
 
-  /** Resolves when `count` unused producer ids are available. Errors: those of allocating them. */
-  async prepare(count: number): Promise<void> {
-    while (this.#options.shard.freshIdCount < count && this.#ended === null) await this.#refillIds()
+  /** Resolves when `count` unused producer ids are available. */
+  async ensureFreshIds(count: number): Promise<void> {
+    while (this.#options.shard.freshIdCount < count && this.#endError === null) await this.#refillIds()
   }
 
   /**
-   * Resolves when the command's records and all earlier ones are committed. Errors: the command's, OVERLOADED, those of
-   * {@link end}.
+   * Runs a command, and resolves when its records and all earlier ones are committed. Rejects with the command's error,
+   * with OVERLOADED, or with the error passed to {@link end}.
    */
   async run<Response>(command: TransactionCommand<Response>): Promise<Response> {
-    if (this.#ended !== null) throw this.#ended
+    if (this.#endError !== null) throw this.#endError
     const { pendingBytes } = this.#appender
     if (pendingBytes > PENDING_BYTES_MAX) {
       const text = `${pendingBytes} bytes are waiting to be committed on this coordinator; the limit is ${PENDING_BYTES_MAX}`
@@ -117,7 +117,7 @@ export class ActiveTransactions {
 
   /** Runs `work`, and commits all commands that it issues synchronously in one batch. */
   batched<Value>(work: () => Value): Value {
-    const flush = this.#appender.gather()
+    const flush = this.#appender.deferFlush()
     try {
       return work()
     } finally {
@@ -127,16 +127,16 @@ export class ActiveTransactions {
 
   /** Fails all waiting requests with `error`. */
   end(error: StratalogError): void {
-    if (this.#ended !== null) return
-    this.#ended = error
+    if (this.#endError !== null) return
+    this.#endError = error
     this.#stopTicking()
     this.#appender.end(error)
     for (const reject of this.#confirmations) reject(error)
   }
 
-  /** Resolves when leadership has been confirmed after the call. Errors: those of {@link end}. */
+  /** Resolves when leadership has been confirmed after the call. Rejects with the error passed to {@link end}. */
   async #confirmLeadership(): Promise<void> {
-    if (this.#ended !== null) throw this.#ended
+    if (this.#endError !== null) throw this.#endError
     const { promise, resolve, reject } = withResolvers<void>()
     this.#confirmations.add(reject)
     this.#options.log.confirmLeadership(resolve)
@@ -174,21 +174,21 @@ export class ActiveTransactions {
   /** Appends all live records again, so that the log before them can be deleted. */
   async #maybeRewrite(): Promise<void> {
     const { shard, log, storage, logBytesMin, logger } = this.#options
-    const grownBytes = storage.logBytes - this.#rewrittenBytes
+    const grownBytes = storage.logBytes - this.#logBytesAfterRewrite
     if (this.#isRewriting || grownBytes <= Math.max(logBytesMin, LOG_GROWTH_FACTOR * shard.stateBytes)) return
     this.#isRewriting = true
     try {
       const beginOffset = log.logEndOffset
       const producerIds = shard.producerIds()
-      for (let at = 0; at < producerIds.length; at += REWRITE_BATCH_COUNT) {
-        const records = producerIds.slice(at, at + REWRITE_BATCH_COUNT).flatMap((id) => shard.recordsOf(id))
+      for (let at = 0; at < producerIds.length; at += PRODUCERS_PER_REWRITE_BATCH) {
+        const records = producerIds.slice(at, at + PRODUCERS_PER_REWRITE_BATCH).flatMap((id) => shard.recordsOf(id))
         await this.#appender.append(records)
       }
       await storage.deleteBelow(beginOffset)
-      this.#rewrittenBytes = storage.logBytes
+      this.#logBytesAfterRewrite = storage.logBytes
     } catch (err) {
       // The end of the term aborts the rewrite; the next leader repeats it.
-      if (this.#ended === null) logger.warn({ err }, 'the transaction log could not be trimmed')
+      if (this.#endError === null) logger.warn({ err }, 'the transaction log could not be trimmed')
     } finally {
       this.#isRewriting = false
     }

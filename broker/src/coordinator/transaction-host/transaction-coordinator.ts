@@ -9,7 +9,7 @@ import type { Partition } from '../../partition/partition.ts'
 import { PartitionReplicatedLog } from '../../partition/partition-replicated-log.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
-import type { Hosting } from '../group-host/group-coordinator.ts'
+import type { HostedReplicas } from '../group-host/group-coordinator.ts'
 import { HostedPartitions } from '../hosted-partitions.ts'
 import type { TransactionConfig } from '../transactions/transaction-requests.ts'
 import type { ActiveTransactions, ActiveTransactionsOptions } from './active-transactions.ts'
@@ -44,7 +44,7 @@ export class TransactionCoordinator {
   /** Allocated but unused producer ids, by partition. */
   readonly #spareIds = new Map<number, number[]>()
   /** Sends markers to their participants. */
-  #send: ActiveTransactionsOptions['send'] = () => undefined
+  #sendMarkers: ActiveTransactionsOptions['send'] = () => undefined
   #partitionCount = 0
   #isClosed = false
 
@@ -53,12 +53,12 @@ export class TransactionCoordinator {
   }
 
   /** Must be called before the first {@link host}. */
-  sendWith(send: ActiveTransactionsOptions['send']): void {
-    this.#send = send
+  setMarkerSender(send: ActiveTransactionsOptions['send']): void {
+    this.#sendMarkers = send
   }
 
   /** Opens and closes coordinators to match the replicas of this broker. */
-  host({ topic, partitionCount, open }: Pick<Hosting, 'topic' | 'partitionCount' | 'open'>): void {
+  host({ topic, partitionCount, open }: Pick<HostedReplicas, 'topic' | 'partitionCount' | 'open'>): void {
     if (this.#isClosed) return
     this.#partitionCount = partitionCount
     for (const partition of this.#hosted.stalePartitions(open)) void this.#hosted.close(partition)
@@ -67,13 +67,13 @@ export class TransactionCoordinator {
     }
   }
 
-  /** Errors: those of CoordinatorPartition.active. */
+  /** The coordinator of a producer id. Throws NOT_COORDINATOR, or the error from `CoordinatorPartition.active`. */
   activeOf(producerId: number): ActiveTransactions {
     return this.#activeIn(this.#partitionCount === 0 ? null : partitionOfProducer(producerId, this.#partitionCount))
   }
 
-  /** Errors: those of CoordinatorPartition.active. */
-  activeOfId(transactionalId: string): ActiveTransactions {
+  /** The coordinator of a transactional id. Throws the same errors as {@link activeOf}. */
+  activeOfTransactionalId(transactionalId: string): ActiveTransactions {
     const count = this.#partitionCount
     return this.#activeIn(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))
   }
@@ -98,7 +98,7 @@ export class TransactionCoordinator {
     return this.#hosted.problems()
   }
 
-  /** Waiting requests fail with SHUTTING_DOWN. */
+  /** Closes all coordinators. Waiting requests fail with SHUTTING_DOWN. */
   close(): void {
     this.#isClosed = true
     for (const partition of this.#hosted.partitions()) void this.#hosted.close(partition)
@@ -119,7 +119,7 @@ export class TransactionCoordinator {
         },
       },
       newProducerIds: (count) => this.#newProducerIds(partition, count),
-      send: (markers, from) => this.#send(markers, from),
+      send: (markers, from) => this.#sendMarkers(markers, from),
     })
     this.#hosted.add(partition, replica, coordinator)
   }

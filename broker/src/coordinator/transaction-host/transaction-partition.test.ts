@@ -41,7 +41,7 @@ test('a temporary disk read error during loading loses no transactions', async (
   cluster.elect(1)
   await clock.advance(1000)
   const active = activeOf(first)
-  await active.prepare(1)
+  await active.ensureFreshIds(1)
   const [transaction] = await active.run((shard, nowMs) => shard.init({ principal: '', count: 1, timeoutMs: 0 }, nowMs))
   secondLog.readFault = new StratalogError('STORAGE_ERROR')
   cluster.elect(2)

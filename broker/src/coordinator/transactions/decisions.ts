@@ -32,9 +32,7 @@ export class Decisions {
     return producerEpoch > Math.min(value.producerEpoch, this.#config.producerEpochMax)
   }
 
-  /**
-   * Ends the open transaction and responds with the producer's next transaction id. Errors: those of {@link decide}.
-   */
+  /** Ends the open transaction and responds with the producer's next transaction id. Fails as {@link decide} does. */
   end(producer: Producer, request: Omit<EndRequest, 'principal'>, nowMs: number): Result<EndResponse> {
     const decision = this.decide(producer, request, nowMs)
     return isStratalogError(decision) ? decision : this.respond(producer, { ...decision, error: null }, nowMs)
@@ -43,7 +41,7 @@ export class Decisions {
   /**
    * Ends the open transaction with the outcome that its producer requests. Errors: CONCURRENT_TRANSACTIONS while a
    * participant has not confirmed an earlier commit.
-   * @param request lists each participant once, and identifies the transaction as the client does.
+   * @param request must list each participant once. Its `transaction` is the id and epoch that the client uses.
    */
   decide(
     producer: Producer,
@@ -78,7 +76,7 @@ export class Decisions {
    */
   abandon(producer: Producer, change: Partial<ProducerValue> = {}): Decision {
     const { producerEpoch } = producer.value
-    const participants = [...(producer.reports?.participants.values() ?? [])]
+    const participants = [...(producer.knownParticipants?.participants.values() ?? [])]
     const record = this.#close(producer, { abandonedEpoch: producerEpoch, ...change })
     return { records: [record], markers: producer.abortMarkers(producerEpoch, participants) }
   }
@@ -97,8 +95,8 @@ export class Decisions {
     const isLast = producerEpoch === nextEpoch - 1
     const isCommitted = producerEpoch === committedEpoch
     const isAbandoned = producerEpoch === abandonedEpoch
-    const isKnown = outcome === 'commit' ? isCommitted || isAbandoned : isAbandoned || (isLast && !isCommitted)
-    if (!isKnown) return fenced(transaction, nextEpoch)
+    const isValidRetry = outcome === 'commit' ? isCommitted || isAbandoned : isAbandoned || (isLast && !isCommitted)
+    if (!isValidRetry) return fenced(transaction, nextEpoch)
     const error = outcome === 'commit' && isAbandoned ? new StratalogError('TRANSACTION_ABORTED') : null
     const markers = isCommitted ? [] : producer.abortMarkers(producerEpoch, distinctParticipants(participants))
     // This retry is stale: the client has already received its next epoch in an earlier response.
@@ -115,9 +113,9 @@ export class Decisions {
     const { successorId } = producer.value
     if (!this.isExhausted(producer)) return { records, response: { error, next: producer.transaction }, markers }
     if (successorId === null && this.#table.freshIdCount > 0) {
-      const succeeded = this.createSuccessor(producer, nowMs)
-      const next = succeeded.successor.transaction
-      return { records: [...records, ...succeeded.records], response: { error, next }, markers }
+      const succession = this.createSuccessor(producer, nowMs)
+      const next = succession.successor.transaction
+      return { records: [...records, ...succession.records], response: { error, next }, markers }
     }
     const successor = successorId === null ? undefined : this.#table.get(successorId)
     // A successor that has already ended a transaction is in use.
@@ -143,14 +141,14 @@ export class Decisions {
    * The rejection comes with a no-op record, so it is sent only if this broker is still the leader and can commit that
    * record.
    */
-  refuse({ producerId }: TransactionId, rejection: StratalogError): Change<StratalogError> {
+  rejectAfterCommit({ producerId }: TransactionId, rejection: StratalogError): Change<StratalogError> {
     return { records: [this.#table.unchanged(producerId)], response: rejection, markers: [] }
   }
 
   /** Ends the transaction and bumps the epoch in one record, so that late requests cannot join the next transaction. */
   #close(producer: Producer, change: Partial<ProducerValue>): TransactionRecord {
     const { producerId, value } = producer
-    producer.reports = null
+    producer.knownParticipants = null
     const { commits = producer.unconfirmedCommits(), registration = value.registration } = change
     const closed = { commits, registration: registration && withoutTransaction(registration) }
     return this.#table.set(producerId, { ...value, ...change, ...closed, producerEpoch: value.producerEpoch + 1 })

@@ -11,8 +11,8 @@ import { distinctParticipants, type Participant } from './transaction-types.ts'
 export type RegisteredProducer = Producer & { readonly value: { readonly registration: Registration } }
 
 /**
- * Checks whether the participants can join now. Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS;
- * else null.
+ * Checks whether the participants can join now.
+ * @returns null if they can; otherwise INVALID_REQUEST, INVALID_GROUP_ID or CONCURRENT_TRANSACTIONS.
  */
 export function checkJoinable(
   producer: RegisteredProducer,

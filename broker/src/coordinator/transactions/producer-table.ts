@@ -69,6 +69,7 @@ export class ProducerTable {
   }
 
   /**
+   * Adds, updates or removes a producer.
    * @param value null removes the producer.
    * @returns the record of the change.
    */
@@ -110,12 +111,12 @@ export class ProducerTable {
   }
 
   startExpiry(producer: Producer, nowMs: number): void {
-    this.use(producer, nowMs)
+    this.touch(producer, nowMs)
     this.schedule(producer)
   }
 
   /** Marks the producer as used, which postpones its expiry. */
-  use(producer: Producer, nowMs: number): void {
+  touch(producer: Producer, nowMs: number): void {
     const { producerExpiryMs, registrationExpiryMs } = this.#config
     producer.expiresAtMs = nowMs + (producer.value.registration === null ? producerExpiryMs : registrationExpiryMs)
   }
@@ -145,8 +146,8 @@ export class ProducerTable {
       const isInOrder = ended.every((epoch) => epoch === null || epoch < producerEpoch)
       invariant(isInOrder, () => `producer ${producerId} has ended a transaction that it has not begun`)
       const participants = [...commits.flatMap((commit) => commit.participants), ...(registration?.joined ?? [])]
-      const isOnce = distinctParticipants(participants).length === participants.length
-      invariant(isOnce, () => `a participant is in two transactions of producer ${producerId}`)
+      const areDistinct = distinctParticipants(participants).length === participants.length
+      invariant(areDistinct, () => `a participant is in two transactions of producer ${producerId}`)
       if (registration === null || value.successorId !== null) continue
       const isFound = this.#registered.get(registration.transactionalId) === producer
       invariant(isFound, () => `producer ${producerId} is missing from the transactional id index`)

@@ -17,7 +17,7 @@ interface Unconfirmed {
 }
 
 /** The participants that have joined the open transaction or queried its outcome. */
-export interface ReportedParticipants {
+export interface KnownParticipants {
   /** The earliest known start time of the transaction. */
   sinceMs: number
   readonly participants: Map<string, Participant>
@@ -29,8 +29,8 @@ export class Producer implements Timed {
   /** The time at which the producer expires unless it is used again. Leader only. */
   expiresAtMs: number = Number.POSITIVE_INFINITY
   /** The known participants of the open transaction; null until one has joined or queried. Leader only. */
-  reports: ReportedParticipants | null = null
-  /** Whether its process is known to have exited. Leader only. */
+  knownParticipants: KnownParticipants | null = null
+  /** Whether the producer's process is known to have exited. Leader only. */
   isDead = false
   /** The commits that await confirmation, by participant key; null = none. Leader only. */
   #unconfirmed: Map<string, Unconfirmed> | null = null
@@ -51,9 +51,9 @@ export class Producer implements Timed {
    */
   get timeoutAtMs(): number {
     const { registration, timeoutMs } = this.value
-    if (this.reports === null || registration === null || registration.joined.length === 0)
+    if (this.knownParticipants === null || registration === null || registration.joined.length === 0)
       return Number.POSITIVE_INFINITY
-    return this.reports.sinceMs + timeoutMs
+    return this.knownParticipants.sinceMs + timeoutMs
   }
 
   get deadlineMs(): number {
@@ -71,7 +71,7 @@ export class Producer implements Timed {
   }
 
   /** Epoch of the commit that the participant has not confirmed; null = none. */
-  unconfirmedBy(participant: Participant): number | null {
+  unconfirmedEpochOf(participant: Participant): number | null {
     return this.#unconfirmed?.get(participantKey(participant))?.producerEpoch ?? null
   }
 
@@ -80,7 +80,7 @@ export class Producer implements Timed {
    * @returns the marker that was held back for it, if any.
    */
   confirm(participant: Participant, producerEpoch: number): Marker | null {
-    if (this.unconfirmedBy(participant) !== producerEpoch) return null
+    if (this.unconfirmedEpochOf(participant) !== producerEpoch) return null
     const key = participantKey(participant)
     const { nextMarker } = this.#unconfirmed!.get(key)!
     this.#unconfirmed!.delete(key)
@@ -101,7 +101,7 @@ export class Producer implements Timed {
    * - The unconfirmed and the new participants together exceed the limits.
    */
   mustWaitFor(participants: readonly Participant[]): boolean {
-    if (participants.some((each) => this.unconfirmedBy(each) !== null)) return true
+    if (participants.some((each) => this.unconfirmedEpochOf(each) !== null)) return true
     const earlier = this.unconfirmedCommits().flatMap((commit) => commit.participants)
     return earlier.length > 0 && checkParticipants([...earlier, ...participants]) !== null
   }
@@ -109,7 +109,7 @@ export class Producer implements Timed {
   /** The unconfirmed commits, each with the participants that have yet to confirm it. */
   unconfirmedCommits(): readonly Commit[] {
     return this.value.commits.flatMap((commit) => {
-      const participants = commit.participants.filter((each) => this.unconfirmedBy(each) === commit.producerEpoch)
+      const participants = commit.participants.filter((each) => this.unconfirmedEpochOf(each) === commit.producerEpoch)
       return participants.length === 0 ? [] : [{ ...commit, participants }]
     })
   }
@@ -127,13 +127,13 @@ export class Producer implements Timed {
   }
 
   addParticipant(participant: Participant, sinceMs: number): void {
-    this.reports ??= { sinceMs, participants: new Map() }
-    this.reports.sinceMs = Math.min(this.reports.sinceMs, sinceMs)
-    this.reports.participants.set(participantKey(participant), participant)
+    this.knownParticipants ??= { sinceMs, participants: new Map() }
+    this.knownParticipants.sinceMs = Math.min(this.knownParticipants.sinceMs, sinceMs)
+    this.knownParticipants.participants.set(participantKey(participant), participant)
   }
 
   summaries(nowMs: number): readonly TransactionSummary[] {
-    const { producerId, transaction, reports } = this
+    const { producerId, transaction, knownParticipants } = this
     const summaries = this.unconfirmedCommits().map(
       ({ producerEpoch, decidedAtMs, participants }): TransactionSummary => {
         // The clock of another broker may have been ahead.
@@ -141,8 +141,8 @@ export class Producer implements Timed {
         return { transaction: { producerId, producerEpoch }, state: 'committing', ageMs, participants }
       },
     )
-    if (reports === null) return summaries
-    const participants = [...reports.participants.values()]
-    return [...summaries, { transaction, state: 'open', ageMs: nowMs - reports.sinceMs, participants }]
+    if (knownParticipants === null) return summaries
+    const participants = [...knownParticipants.participants.values()]
+    return [...summaries, { transaction, state: 'open', ageMs: nowMs - knownParticipants.sinceMs, participants }]
   }
 }

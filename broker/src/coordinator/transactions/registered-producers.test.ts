@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ErrorName, isStratalogError, type StratalogError } from '@stratalog/proto'
-import { answered, group, outcomeOf, partition, refused, TestCoordinator } from './test/shard-fixture.ts'
+import {
+  assertRejected,
+  assertResponseError,
+  group,
+  outcomeOf,
+  partition,
+  TestCoordinator,
+} from './test/shard-fixture.ts'
 import type { EndResponse, RegisterRequest, Result } from './transaction-requests.ts'
 import type { Outcome, Participant, TransactionId } from './transaction-types.ts'
 
@@ -11,7 +18,7 @@ const NAME = 'ledger'
 class Ledger extends TestCoordinator {
   tryRegister(known: TransactionId | null = null, more: Partial<RegisterRequest> = {}): TransactionId | StratalogError {
     const request = { transactionalId: NAME, principal: '', timeoutMs: 60_000, known, ...more }
-    return this.take(this.shard.registered.register(request, this.nowMs))
+    return this.commitResult(this.shard.registered.register(request, this.nowMs))
   }
 
   register(known: TransactionId | null = null, more: Partial<RegisterRequest> = {}): TransactionId {
@@ -23,7 +30,7 @@ class Ledger extends TestCoordinator {
   tryJoin(transaction: TransactionId, ...participants: readonly Participant[]): ErrorName | null {
     const result = this.shard.registered.join({ transactionalId: NAME, transaction, participants }, this.nowMs)
     if (isStratalogError(result)) return result.code
-    return this.take(result)?.code ?? null
+    return this.commitResult(result)?.code ?? null
   }
 
   join(transaction: TransactionId, ...participants: readonly Participant[]): void {
@@ -36,7 +43,7 @@ class Ledger extends TestCoordinator {
 
   /** @returns the producer's next transaction id. */
   finish(transaction: TransactionId, outcome: Outcome): TransactionId {
-    const { error, next } = this.take(this.tryFinish(transaction, outcome))
+    const { error, next } = this.commitResult(this.tryFinish(transaction, outcome))
     assert.equal(error, null)
     assert.ok(next !== null)
     return next
@@ -88,7 +95,7 @@ test('a new client with the same transactional id fences the old one and aborts 
   for (let count = 0; count < 2; count++) {
     assert.equal(ledger.tryJoin(former, partition(1)), 'PRODUCER_FENCED')
     for (const outcome of ['commit', 'abort'] as const) {
-      assert.equal(answered(ledger.tryFinish(former, outcome), 'PRODUCER_FENCED').response.next, null)
+      assert.equal(assertResponseError(ledger.tryFinish(former, outcome), 'PRODUCER_FENCED').response.next, null)
     }
     assert.ok(isStratalogError(ledger.tryRegister(former), 'PRODUCER_FENCED'))
     ledger.failOver()
@@ -133,17 +140,17 @@ test('a retried end request gets the same response and does not affect the next 
   ledger.join(second, partition(1))
   assert.deepEqual(ledger.finish(first, 'commit'), second)
   assert.deepEqual(ledger.markers, [])
-  answered(ledger.tryFinish(first, 'abort'), 'INVALID_TXN_STATE')
+  assertResponseError(ledger.tryFinish(first, 'abort'), 'INVALID_TXN_STATE')
   const third = ledger.finish(second, 'abort')
   assert.deepEqual(ledger.finish(second, 'abort'), third)
-  answered(ledger.tryFinish(second, 'commit'), 'INVALID_TXN_STATE')
-  refused(ledger.tryFinish(first, 'abort'), 'PRODUCER_FENCED')
+  assertResponseError(ledger.tryFinish(second, 'commit'), 'INVALID_TXN_STATE')
+  assertRejected(ledger.tryFinish(first, 'abort'), 'PRODUCER_FENCED')
 })
 
 test('an empty transaction can be aborted but not committed', () => {
   const ledger = new Ledger()
   const first = ledger.register()
-  answered(ledger.tryFinish(first, 'commit'), 'INVALID_TXN_STATE')
+  assertResponseError(ledger.tryFinish(first, 'commit'), 'INVALID_TXN_STATE')
   assert.equal(ledger.finish(first, 'abort').producerEpoch, 1)
 })
 
@@ -154,11 +161,11 @@ test('a timed-out transaction is aborted at its participants, and its client may
   ledger.join(first, partition(0))
   assert.equal(ledger.shard.nextDeadlineMs(), ledger.nowMs + 5000)
   ledger.nowMs += 4000
-  assert.deepEqual(ledger.ask(first, partition(0), { ageMs: 1000 }), { kind: 'open', timeLeftMs: 1000 })
+  assert.deepEqual(ledger.queryOutcome(first, partition(0), { ageMs: 1000 }), { kind: 'open', timeLeftMs: 1000 })
   ledger.nowMs += 1000
-  ledger.take(ledger.shard.tick(ledger.nowMs))
+  ledger.commitResult(ledger.shard.tick(ledger.nowMs))
   assert.deepEqual(ledger.told(), [[1, 'abort', partition(0)]])
-  answered(ledger.tryFinish(first, 'commit'), 'TRANSACTION_ABORTED')
+  assertResponseError(ledger.tryFinish(first, 'commit'), 'TRANSACTION_ABORTED')
   assert.equal(ledger.tryJoin(first, partition(1)), 'PRODUCER_FENCED')
   assert.deepEqual(ledger.register(first), { ...first, producerEpoch: 1 })
 })
@@ -170,7 +177,7 @@ test('a new leader restarts the timeouts of open transactions, as its clock may 
   ledger.nowMs += 3_600_000
   ledger.failOver()
   assert.equal(ledger.shard.nextDeadlineMs(), ledger.nowMs + 5000)
-  assert.equal(outcomeOf(ledger.ask(first, partition(0), { ageMs: 5000 })), 'abort')
+  assert.equal(outcomeOf(ledger.queryOutcome(first, partition(0), { ageMs: 5000 })), 'abort')
 })
 
 test('a participant can join only after it has confirmed the previous commit', () => {
@@ -202,11 +209,11 @@ test('used-up epochs lead to a new producer id, which only the present client ge
   assert.deepEqual(ledger.register(last), next)
   const later = ledger.register()
   assert.deepEqual(later, { ...next, producerEpoch: 1 })
-  assert.equal(ledger.take(ledger.tryFinish(last, 'commit')).next, null)
+  assert.equal(ledger.commitResult(ledger.tryFinish(last, 'commit')).next, null)
   assert.ok(isStratalogError(ledger.tryRegister(last), 'PRODUCER_FENCED'))
   const latest = ledger.register()
   assert.notEqual(latest.producerId, later.producerId)
-  answered(ledger.tryFinish(later, 'abort'), 'PRODUCER_FENCED')
+  assertResponseError(ledger.tryFinish(later, 'abort'), 'PRODUCER_FENCED')
   ledger.join(latest, partition(0))
 })
 
@@ -215,10 +222,10 @@ test('a client takes over from one whose epochs were used up by a time-out', () 
   const first = ledger.register()
   ledger.join(first, partition(0))
   ledger.nowMs += 60_000
-  ledger.take(ledger.shard.tick(ledger.nowMs))
+  ledger.commitResult(ledger.shard.tick(ledger.nowMs))
   const later = ledger.register()
   assert.notEqual(later.producerId, first.producerId)
-  answered(ledger.tryFinish(first, 'abort'), 'PRODUCER_FENCED')
+  assertResponseError(ledger.tryFinish(first, 'abort'), 'PRODUCER_FENCED')
   ledger.join(later, partition(0))
 })
 
@@ -227,10 +234,10 @@ test('an id is kept for a week, and never forgotten while its transaction is ope
   const first = ledger.register()
   ledger.join(first, partition(0))
   ledger.nowMs += 10_000
-  ledger.take(ledger.shard.tick(ledger.nowMs))
+  ledger.commitResult(ledger.shard.tick(ledger.nowMs))
   const next = ledger.finish(first, 'abort')
   ledger.nowMs += 10_000
-  ledger.take(ledger.shard.tick(ledger.nowMs))
+  ledger.commitResult(ledger.shard.tick(ledger.nowMs))
   assert.equal(ledger.tryJoin(next, partition(0)), 'UNKNOWN_PRODUCER_ID')
   assert.notEqual(ledger.register().producerId, first.producerId)
 })
@@ -240,13 +247,13 @@ test('producers are used only under their own transactional id', () => {
   const first = ledger.register()
   const others = ledger.init()
   assert.equal(ledger.tryJoin(others, partition(0)), 'UNKNOWN_PRODUCER_ID')
-  refused(ledger.tryEnd(first, 'abort', []), 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
+  assertRejected(ledger.tryEnd(first, 'abort', []), 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
   const register = (more: Partial<RegisterRequest>) =>
     ledger.shard.registered.register(
       { transactionalId: NAME, principal: '', timeoutMs: 1, known: null, ...more },
       ledger.nowMs,
     )
-  refused(register({ transactionalId: '' }), 'INVALID_REQUEST', /transactional.id has 0 characters/)
-  refused(register({ timeoutMs: 0 }), 'INVALID_TRANSACTION_TIMEOUT')
-  refused(register({ timeoutMs: 900_001 }), 'INVALID_TRANSACTION_TIMEOUT', /it must be 1 to 900000/)
+  assertRejected(register({ transactionalId: '' }), 'INVALID_REQUEST', /transactional.id has 0 characters/)
+  assertRejected(register({ timeoutMs: 0 }), 'INVALID_TRANSACTION_TIMEOUT')
+  assertRejected(register({ timeoutMs: 900_001 }), 'INVALID_TRANSACTION_TIMEOUT', /it must be 1 to 900000/)
 })

@@ -27,7 +27,10 @@ import type {
 } from './transaction-requests.ts'
 import type { TransactionId } from './transaction-types.ts'
 
-/** An error that is sent only after a record has confirmed this broker's leadership; see {@link Decisions.refuse}. */
+/**
+ * An error that is sent only after a committed record has confirmed this broker's leadership; see
+ * {@link Decisions.rejectAfterCommit}.
+ */
 type ConfirmedRejection = StratalogError
 
 export class RegisteredProducers {
@@ -44,8 +47,8 @@ export class RegisteredProducers {
   /**
    * Registers or re-registers a producer, and aborts its open transaction. Safe to retry.
    *
-   * Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_LOAD_IN_PROGRESS; in the response
-   * PRODUCER_FENCED.
+   * Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_LOAD_IN_PROGRESS.
+   * Returned as the response: PRODUCER_FENCED.
    */
   register(request: RegisterRequest, nowMs: number): Result<TransactionId | ConfirmedRejection> {
     const { transactionalId, principal, timeoutMs, known } = request
@@ -58,8 +61,9 @@ export class RegisteredProducers {
       return { records: [this.#table.unchanged(created.producerId)], response: created.transaction, markers: [] }
     }
     const status = known === null ? 'new' : this.#statusOf(known, producer, transactionalId)
-    if (status === 'fenced') return this.#decisions.refuse(known!, fencedByNewClient(known!, transactionalId))
-    this.#table.use(producer, nowMs)
+    if (status === 'fenced')
+      return this.#decisions.rejectAfterCommit(known!, fencedByNewClient(known!, transactionalId))
+    this.#table.touch(producer, nowMs)
     const ended =
       status === 'behind'
         ? { records: [this.#table.unchanged(producer.producerId)], markers: [] }
@@ -72,7 +76,7 @@ export class RegisteredProducers {
    * Adds participants to the open transaction, or begins one. Safe to retry.
    *
    * Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier
-   * commit; in the response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID.
+   * commit. Returned as the response: PRODUCER_FENCED, UNKNOWN_PRODUCER_ID.
    */
   join(
     { transactionalId, transaction, participants }: AddParticipantsRequest,
@@ -81,39 +85,42 @@ export class RegisteredProducers {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const producer = this.#find(transactionalId, transaction)
-    if (producer instanceof StratalogError) return this.#decisions.refuse(transaction, producer)
+    if (producer instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, producer)
     const { producerEpoch } = producer.value
     if (transaction.producerEpoch < producerEpoch) {
-      return this.#decisions.refuse(transaction, fenced(transaction, producerEpoch))
+      return this.#decisions.rejectAfterCommit(transaction, fenced(transaction, producerEpoch))
     }
-    this.#table.use(producer, nowMs)
+    this.#table.touch(producer, nowMs)
     return checkJoinable(producer, participants) ?? join(this.#table, producer, participants, null, nowMs)
   }
 
   /**
    * Commits or aborts the transaction at the participants that joined. Safe to retry: a transaction has one outcome.
    *
-   * Errors: INVALID_REQUEST, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS; in the response TRANSACTION_ABORTED,
+   * Errors: INVALID_REQUEST, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS. Returned in the response: TRANSACTION_ABORTED,
    * UNKNOWN_PRODUCER_ID, and INVALID_TXN_STATE for committing an empty or aborted transaction.
    */
   end({ transactionalId, transaction, outcome }: RegisteredEndRequest, nowMs: number): Result<EndResponse> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
-    const refuse = (rejection: ConfirmedRejection): Change<EndResponse> => {
-      return { ...this.#decisions.refuse(transaction, rejection), response: { error: rejection, next: null } }
+    const reject = (rejection: ConfirmedRejection): Change<EndResponse> => {
+      return {
+        ...this.#decisions.rejectAfterCommit(transaction, rejection),
+        response: { error: rejection, next: null },
+      }
     }
     const producer = this.#find(transactionalId, transaction)
-    if (producer instanceof StratalogError) return refuse(producer)
-    this.#table.use(producer, nowMs)
+    if (producer instanceof StratalogError) return reject(producer)
+    this.#table.touch(producer, nowMs)
     const { producerEpoch, registration } = producer.value
     if (transaction.producerEpoch < producerEpoch) {
       const result = this.#decisions.respondToRetry(producer, { transaction, outcome, participants: [] }, nowMs)
       const isLast = transaction.producerEpoch === producerEpoch - 1
-      const hasEndedOtherwise = isLast && isStratalogError(result, 'PRODUCER_FENCED')
-      return hasEndedOtherwise ? refuse(notOpen(transaction, 'ended with the other outcome')) : result
+      const hasOppositeOutcome = isLast && isStratalogError(result, 'PRODUCER_FENCED')
+      return hasOppositeOutcome ? reject(notOpen(transaction, 'ended with the other outcome')) : result
     }
     const { joined: participants } = registration
-    if (outcome === 'commit' && participants.length === 0) return refuse(notOpen(transaction, 'has not begun'))
+    if (outcome === 'commit' && participants.length === 0) return reject(notOpen(transaction, 'has not begun'))
     return this.#decisions.end(producer, { transaction, outcome, participants }, nowMs)
   }
 
@@ -125,7 +132,7 @@ export class RegisteredProducers {
     })
   }
 
-  /** Null for an unknown transactional id. */
+  /** Describes one registered producer. Returns null for an unknown transactional id. */
   describe(transactionalId: string, nowMs: number): RegisteredSummary | null {
     const producer = this.#table.registered(transactionalId)
     return producer === undefined ? null : summaryOf(producer as RegisteredProducer, nowMs)
@@ -154,12 +161,14 @@ export class RegisteredProducers {
     if (reported instanceof StratalogError) return 'fenced'
     const { producerEpoch, successorId } = reported.value
     if (reported === producer && known.producerEpoch === producerEpoch) return 'current'
-    const isSucceeded = successorId === producer.producerId && producer.value.producerEpoch === 0
-    return known.producerEpoch === producerEpoch - 1 && (reported === producer || isSucceeded) ? 'behind' : 'fenced'
+    const isUnusedSuccessor = successorId === producer.producerId && producer.value.producerEpoch === 0
+    return known.producerEpoch === producerEpoch - 1 && (reported === producer || isUnusedSuccessor)
+      ? 'behind'
+      : 'fenced'
   }
 
   /**
-   * Aborts the open transaction.
+   * Registers an existing producer again, and aborts its open transaction.
    * @param isTakenOver whether all earlier epochs belong to another client.
    */
   #renew(
@@ -185,7 +194,7 @@ function isSame({ producerId, producerEpoch }: TransactionId, other: Transaction
 }
 
 function summaryOf(producer: RegisteredProducer, nowMs: number): RegisteredSummary {
-  const { transaction, reports, value } = producer
+  const { transaction, knownParticipants, value } = producer
   const { registration, timeoutMs } = value
   const { transactionalId, joined } = registration
   const unconfirmed = producer.unconfirmedCommits().flatMap(({ participants }) => participants)
@@ -195,7 +204,7 @@ function summaryOf(producer: RegisteredProducer, nowMs: number): RegisteredSumma
     transaction,
     timeoutMs,
     state: isOpen ? 'open' : unconfirmed.length > 0 ? 'committing' : lastStateOf(producer),
-    ageMs: isOpen && reports !== null ? nowMs - reports.sinceMs : null,
+    ageMs: isOpen && knownParticipants !== null ? nowMs - knownParticipants.sinceMs : null,
     participants: isOpen ? joined : unconfirmed,
   }
 }

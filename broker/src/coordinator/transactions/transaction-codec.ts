@@ -50,7 +50,7 @@ interface StoredParticipants {
   readonly groups: readonly string[]
 }
 
-const stored = {
+const participantFields = {
   partitions: v
     .record(list(wholeNumber(0, PARTITION_MAX), 1))
     .assert((topics) => Object.keys(topics).every((id) => /^[0-9a-f]{32}$/.test(id)), 'invalid topic id'),
@@ -58,7 +58,7 @@ const stored = {
 }
 
 const commitSchema: v.Type<Commit> = v
-  .object({ producerEpoch: epoch, decidedAtMs: wholeNumber(0), ...stored })
+  .object({ producerEpoch: epoch, decidedAtMs: wholeNumber(0), ...participantFields })
   .map(({ producerEpoch, decidedAtMs, ...participants }) => {
     return { producerEpoch, decidedAtMs, participants: participantsOf(participants) }
   })
@@ -71,7 +71,7 @@ const registrationSchema: v.Type<Registration> = v
   .object({
     transactionalId: v.string(),
     firstEpoch: epoch,
-    ...stored,
+    ...participantFields,
     alias: alias.optional(),
     renewedFrom: v.object(transaction).optional(),
   })
@@ -101,8 +101,8 @@ export function encodeTransactionRecord(record: TransactionRecord): EncodedRecor
 
 /** Errors: TransactionRecordError. */
 export function decodeTransactionRecord(key: Uint8Array, value: Uint8Array | null): TransactionRecord {
-  const named = decode(key, keySchema, 'a key of __transaction_state')
-  return { ...named, value: value && decode(value, valueSchema, `the state of producer ${named.producerId}`) }
+  const decodedKey = decode(key, keySchema, 'a key of __transaction_state')
+  return { ...decodedKey, value: value && decode(value, valueSchema, `the state of producer ${decodedKey.producerId}`) }
 }
 
 function storedValue(value: ProducerValue): object {

@@ -7,9 +7,7 @@ import type { Participant, TransactionId } from './transaction-types.ts'
 
 /** The maximum number of producer ids in one request. */
 export const INIT_COUNT_MAX = 100
-/**
- * Limits on a transaction's partitions and groups, and on the size of its group ids. They keep its record below 1 MiB.
- */
+/** The next three limits together keep the record of a transaction below 1 MiB. */
 export const PARTICIPANT_COUNT_MAX = 10_000
 export const GROUP_COUNT_MAX = 500
 const GROUP_ID_BYTES_MAX = 384 * 1024

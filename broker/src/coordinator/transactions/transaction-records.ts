@@ -7,9 +7,9 @@
 import type { Participant, TransactionId } from './transaction-types.ts'
 
 /**
- * The stored state of a producer. Aborts are presumed: an ended transaction that is not known to be committed is
- * aborted. So only commits list their participants, which are notified until each confirms. A participant that misses
- * an abort queries the coordinator.
+ * The stored state of a producer. The protocol is "presumed abort": an ended transaction counts as aborted unless it is
+ * known to be committed. So only commits list their participants, which are notified until each confirms. A participant
+ * that misses an abort queries the coordinator.
  */
 export interface ProducerValue {
   /** The principal that owns the producer id and may end its transactions; empty = an unauthenticated client. */

@@ -28,7 +28,7 @@ export interface Change<Response> {
   readonly response: Response
   /**
    * Markers to send once the records are committed. A commit marker is retried until the participant confirms it (see
-   * TransactionShard.markerWritten). An abort marker is retried too, but may be given up.
+   * TransactionShard.markerWritten). An abort marker is retried too, but the sender may give up.
    */
   readonly markers: readonly Marker[]
   /**
@@ -39,7 +39,8 @@ export interface Change<Response> {
 }
 
 /**
- * An error means that nothing changed. It is still sent only after earlier records commit, as it may depend on them.
+ * The result of a request. An error means that nothing changed. The error is still sent only after earlier records
+ * commit, because it may depend on them.
  */
 export type Result<Response> = Change<Response> | StratalogError
 
@@ -119,12 +120,13 @@ export interface OutcomeQuery {
   readonly isAbandoned: boolean
 }
 
+/** The response to an {@link OutcomeQuery}. */
 export type Verdict =
-  /** The participant queries again after `timeLeftMs` at the latest. */
+  /** The transaction is still open. The participant queries again after `timeLeftMs` at the latest. */
   | { readonly kind: 'open'; readonly timeLeftMs: number }
   /**
-   * The marker may be the commit of an earlier transaction of the producer, which must be written first. The
-   * participant then queries again.
+   * The participant must write this marker. It may be the commit marker of an earlier transaction of the same producer,
+   * in which case the participant queries again after writing it.
    */
   | { readonly kind: 'ended'; readonly marker: Marker }
 

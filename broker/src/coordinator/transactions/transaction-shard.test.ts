@@ -1,7 +1,14 @@
 /** Transactions as their clients, participants and operators see them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { answered, group, outcomeOf, partition, refused, TestCoordinator } from './test/shard-fixture.ts'
+import {
+  assertRejected,
+  assertResponseError,
+  group,
+  outcomeOf,
+  partition,
+  TestCoordinator,
+} from './test/shard-fixture.ts'
 import { encodeTransactionRecord } from './transaction-codec.ts'
 
 test('a transaction is committed with one record, sent to all participants, and closed with another', () => {
@@ -31,7 +38,7 @@ test('a commit that was decided before a failover is confirmed on retry', () => 
   )
   const next = coordinator.end(first, 'commit', partition(0), group('g'))
   assert.equal(next.producerEpoch, 1)
-  refused(coordinator.tryEnd(first, 'abort', []), 'PRODUCER_FENCED')
+  assertRejected(coordinator.tryEnd(first, 'abort', []), 'PRODUCER_FENCED')
 })
 
 test('a decision that is lost in a failover has no effect, and the retry decides', () => {
@@ -40,7 +47,7 @@ test('a decision that is lost in a failover has no effect, and the retry decides
   coordinator.end(first, 'commit', partition(0))
   coordinator.failOver(1)
   assert.deepEqual(coordinator.markers, [])
-  assert.equal(outcomeOf(coordinator.ask(first, partition(0))), 'open')
+  assert.equal(outcomeOf(coordinator.queryOutcome(first, partition(0))), 'open')
   coordinator.end(first, 'commit', partition(0))
   assert.equal(coordinator.markers.length, 1)
 })
@@ -52,19 +59,19 @@ test('a commit retried while the next transaction is open does not end that one'
   coordinator.confirm(coordinator.markers)
   coordinator.end(first, 'commit', partition(0))
   assert.deepEqual(coordinator.markers, [])
-  assert.equal(outcomeOf(coordinator.ask(second, partition(0))), 'open')
+  assert.equal(outcomeOf(coordinator.queryOutcome(second, partition(0))), 'open')
   const third = coordinator.end(second, 'abort', partition(0))
-  refused(coordinator.tryEnd(first, 'abort', [partition(0)]), 'PRODUCER_FENCED')
-  refused(coordinator.tryEnd(second, 'commit', [partition(0)]), 'PRODUCER_FENCED')
+  assertRejected(coordinator.tryEnd(first, 'abort', [partition(0)]), 'PRODUCER_FENCED')
+  assertRejected(coordinator.tryEnd(second, 'commit', [partition(0)]), 'PRODUCER_FENCED')
   assert.equal(third.producerEpoch, 2)
 })
 
 test('a commit races with the abort of its timeout: the first one wins', () => {
   const coordinator = new TestCoordinator()
   const slow = coordinator.init()
-  assert.equal(outcomeOf(coordinator.ask(slow, partition(0), { ageMs: 9999 })), 'open')
-  assert.equal(outcomeOf(coordinator.ask(slow, partition(0), { ageMs: 10_000 })), 'abort')
-  const { response, markers } = answered(
+  assert.equal(outcomeOf(coordinator.queryOutcome(slow, partition(0), { ageMs: 9999 })), 'open')
+  assert.equal(outcomeOf(coordinator.queryOutcome(slow, partition(0), { ageMs: 10_000 })), 'abort')
+  const { response, markers } = assertResponseError(
     coordinator.tryEnd(slow, 'commit', [partition(0), partition(1)]),
     'TRANSACTION_ABORTED',
   )
@@ -77,8 +84,12 @@ test('a commit races with the abort of its timeout: the first one wins', () => {
 
   const quick = coordinator.init()
   coordinator.end(quick, 'commit', partition(0))
-  assert.equal(outcomeOf(coordinator.ask(quick, partition(0), { ageMs: 10_000 })), 'commit')
-  assert.equal(outcomeOf(coordinator.ask(quick, partition(1), { ageMs: 10_000 })), 'abort', 'it did not take part')
+  assert.equal(outcomeOf(coordinator.queryOutcome(quick, partition(0), { ageMs: 10_000 })), 'commit')
+  assert.equal(
+    outcomeOf(coordinator.queryOutcome(quick, partition(1), { ageMs: 10_000 })),
+    'abort',
+    'it did not take part',
+  )
 })
 
 test('each of a thousand consecutive transactions has its own epoch', () => {
@@ -97,27 +108,33 @@ test('epochs are used up by a timeout, and the coordinator is lost: the producer
   let last = coordinator.init()
   for (let count = 0; count < 2; count++) last = coordinator.end(last, 'commit')
   assert.equal(last.producerEpoch, 2)
-  assert.equal(outcomeOf(coordinator.ask(last, partition(0), { ageMs: 10_000 })), 'abort')
+  assert.equal(outcomeOf(coordinator.queryOutcome(last, partition(0), { ageMs: 10_000 })), 'abort')
   coordinator.failOver()
-  const { next } = coordinator.take(answered(coordinator.tryEnd(last, 'commit', []), 'TRANSACTION_ABORTED'))
+  const { next } = coordinator.commitResult(
+    assertResponseError(coordinator.tryEnd(last, 'commit', []), 'TRANSACTION_ABORTED'),
+  )
   assert.ok(next !== null && next.producerId !== last.producerId)
   assert.equal(next.producerEpoch, 0)
   coordinator.failOver()
-  const again = coordinator.take(answered(coordinator.tryEnd(last, 'commit', []), 'TRANSACTION_ABORTED'))
+  const again = coordinator.commitResult(
+    assertResponseError(coordinator.tryEnd(last, 'commit', []), 'TRANSACTION_ABORTED'),
+  )
   assert.deepEqual(again.next, next)
   coordinator.end(next, 'commit', partition(0))
-  const late = coordinator.take(answered(coordinator.tryEnd(last, 'commit', []), 'TRANSACTION_ABORTED'))
+  const late = coordinator.commitResult(
+    assertResponseError(coordinator.tryEnd(last, 'commit', []), 'TRANSACTION_ABORTED'),
+  )
   assert.equal(late.next, null, 'the new id is in use')
-  answered(coordinator.tryEnd({ ...last, producerEpoch: 3 }, 'commit', []), 'UNKNOWN_PRODUCER_ID')
+  assertResponseError(coordinator.tryEnd({ ...last, producerEpoch: 3 }, 'commit', []), 'UNKNOWN_PRODUCER_ID')
 })
 
 test('a producer that exhausts its epochs while no ids are available must request a new id', () => {
   const coordinator = new TestCoordinator({ producerEpochMax: 0 })
   const last = coordinator.init()
   while (coordinator.shard.freshIdCount > 0) coordinator.init()
-  const answer = coordinator.take(coordinator.tryEnd(last, 'commit', []))
+  const answer = coordinator.commitResult(coordinator.tryEnd(last, 'commit', []))
   assert.deepEqual(answer, { error: null, next: null })
-  refused(coordinator.shard.init({ principal: '', count: 1, timeoutMs: 0 }, 0), 'COORDINATOR_LOAD_IN_PROGRESS')
+  assertRejected(coordinator.shard.init({ principal: '', count: 1, timeoutMs: 0 }, 0), 'COORDINATOR_LOAD_IN_PROGRESS')
   coordinator.addFreshIds(1)
   assert.equal(coordinator.end(last, 'commit').producerEpoch, 0)
 })
@@ -143,7 +160,7 @@ test('a new coordinator repeats markers until each participant has confirmed', (
   assert.equal(coordinator.log.length, 3)
   coordinator.failOver()
   assert.deepEqual(coordinator.markers, [])
-  assert.equal(outcomeOf(coordinator.ask(next, partition(0))), 'open')
+  assert.equal(outcomeOf(coordinator.queryOutcome(next, partition(0))), 'open')
 })
 
 test('a partition that cannot be reached holds up only transactions that name it', () => {
@@ -152,7 +169,7 @@ test('a partition that cannot be reached holds up only transactions that name it
   const second = coordinator.end(first, 'commit', partition(0), partition(1))
   const [, reached] = coordinator.markers
   coordinator.confirm([reached!])
-  refused(coordinator.tryEnd(second, 'commit', [partition(0)]), 'CONCURRENT_TRANSACTIONS')
+  assertRejected(coordinator.tryEnd(second, 'commit', [partition(0)]), 'CONCURRENT_TRANSACTIONS')
   const third = coordinator.end(second, 'commit', partition(1))
   coordinator.confirm(coordinator.markers)
   const fourth = coordinator.end(third, 'abort', partition(0), partition(1))
@@ -164,8 +181,8 @@ test('a partition that cannot be reached holds up only transactions that name it
     markers.map(({ producerEpoch, participant }) => [producerEpoch, participant]),
     [[1, partition(0)]],
   )
-  assert.deepEqual(coordinator.ask(third, partition(0)), { kind: 'ended', marker: markers[0] })
-  assert.equal(outcomeOf(coordinator.ask(first, partition(0))), 'commit')
+  assert.deepEqual(coordinator.queryOutcome(third, partition(0)), { kind: 'ended', marker: markers[0] })
+  assert.equal(outcomeOf(coordinator.queryOutcome(first, partition(0))), 'commit')
   coordinator.confirm(markers)
   assert.deepEqual(coordinator.markers, [], 'the new coordinator does not know who missed an abort')
   coordinator.end(fourth, 'commit', partition(0))
@@ -187,16 +204,16 @@ test('a query from a group returns the previous unconfirmed commit first', () =>
   const second = coordinator.end(first, 'commit', group('g'))
   const [committed] = coordinator.markers
   const asked = { ageMs: 10_000, isAbandoned: true }
-  assert.deepEqual(coordinator.ask(second, group('g'), asked), { kind: 'ended', marker: committed })
+  assert.deepEqual(coordinator.queryOutcome(second, group('g'), asked), { kind: 'ended', marker: committed })
   coordinator.confirm([committed!])
-  assert.equal(outcomeOf(coordinator.ask(second, group('g'), asked)), 'abort')
+  assert.equal(outcomeOf(coordinator.queryOutcome(second, group('g'), asked)), 'abort')
 })
 
 test('an abandoned transaction is aborted immediately at all participants', () => {
   const coordinator = new TestCoordinator()
   const transaction = coordinator.init({ timeoutMs: 900_000 })
-  assert.deepEqual(coordinator.ask(transaction, partition(3)), { kind: 'open', timeLeftMs: 895_000 })
-  assert.equal(outcomeOf(coordinator.ask(transaction, group('g'), { ageMs: 10, isAbandoned: true })), 'abort')
+  assert.deepEqual(coordinator.queryOutcome(transaction, partition(3)), { kind: 'open', timeLeftMs: 895_000 })
+  assert.equal(outcomeOf(coordinator.queryOutcome(transaction, group('g'), { ageMs: 10, isAbandoned: true })), 'abort')
   assert.deepEqual(
     coordinator.markers.map(({ outcome, participant }) => [outcome, participant]),
     [['abort', partition(3)]],
@@ -206,15 +223,15 @@ test('an abandoned transaction is aborted immediately at all participants', () =
 test('a response that depends on a missing record waits for a commit, in case another broker leads', () => {
   const coordinator = new TestCoordinator()
   const unknown = { producerId: 77, producerEpoch: 3 }
-  answered(coordinator.tryEnd(unknown, 'commit', []), 'UNKNOWN_PRODUCER_ID')
-  coordinator.take(coordinator.tryEnd(unknown, 'commit', []))
+  assertResponseError(coordinator.tryEnd(unknown, 'commit', []), 'UNKNOWN_PRODUCER_ID')
+  coordinator.commitResult(coordinator.tryEnd(unknown, 'commit', []))
   assert.deepEqual(coordinator.log, [{ type: 'producer', producerId: 77, value: null }])
-  assert.equal(outcomeOf(coordinator.ask(unknown, partition(0))), 'abort')
+  assert.equal(outcomeOf(coordinator.queryOutcome(unknown, partition(0))), 'abort')
   assert.equal(coordinator.log.length, 2)
   const known = coordinator.init()
   const later = { ...known, producerEpoch: 5 }
-  answered(coordinator.tryEnd(later, 'commit', []), 'UNKNOWN_PRODUCER_ID')
-  assert.equal(outcomeOf(coordinator.ask(later, partition(0))), 'abort')
+  assertResponseError(coordinator.tryEnd(later, 'commit', []), 'UNKNOWN_PRODUCER_ID')
+  assert.equal(outcomeOf(coordinator.queryOutcome(later, partition(0))), 'abort')
   assert.deepEqual(coordinator.log.at(-1), coordinator.log.at(-2), 'the producer is as it was')
   assert.equal(coordinator.end(known, 'commit').producerEpoch, 1)
   assert.deepEqual(coordinator.shard.recordsOf(77), [])
@@ -224,23 +241,26 @@ test('an operator can abort an open transaction, but not a committed one', () =>
   const coordinator = new TestCoordinator()
   const { shard } = coordinator
   const open = coordinator.init()
-  coordinator.ask(open, partition(0))
-  for (let count = 0; count < 2; count++) coordinator.take(shard.abort(open))
-  const answer = answered(coordinator.tryEnd(open, 'commit', [partition(0)]), 'TRANSACTION_ABORTED')
+  coordinator.queryOutcome(open, partition(0))
+  for (let count = 0; count < 2; count++) coordinator.commitResult(shard.abort(open))
+  const answer = assertResponseError(coordinator.tryEnd(open, 'commit', [partition(0)]), 'TRANSACTION_ABORTED')
   const next = answer.response.next!
   const last = coordinator.end(next, 'commit', partition(0))
-  refused(shard.abort(next), 'INVALID_TXN_STATE', /is committed/)
-  refused(shard.abort(open), 'INVALID_TXN_STATE', /too old to abort/)
-  refused(shard.abort({ ...last, producerEpoch: 9 }), 'UNKNOWN_PRODUCER_ID')
-  refused(shard.abort({ producerId: 1234, producerEpoch: 0 }), 'UNKNOWN_PRODUCER_ID')
+  assertRejected(shard.abort(next), 'INVALID_TXN_STATE', /is committed/)
+  assertRejected(shard.abort(open), 'INVALID_TXN_STATE', /too old to abort/)
+  assertRejected(shard.abort({ ...last, producerEpoch: 9 }), 'UNKNOWN_PRODUCER_ID')
+  assertRejected(shard.abort({ producerId: 1234, producerEpoch: 0 }), 'UNKNOWN_PRODUCER_ID')
 })
 
 test('a retried commit still succeeds after an operator has aborted the next, idle transaction', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const next = coordinator.end(first, 'commit', partition(0))
-  coordinator.take(coordinator.shard.abort(next))
-  assert.deepEqual(coordinator.take(coordinator.tryEnd(first, 'commit', [partition(0)])), { error: null, next: null })
+  coordinator.commitResult(coordinator.shard.abort(next))
+  assert.deepEqual(coordinator.commitResult(coordinator.tryEnd(first, 'commit', [partition(0)])), {
+    error: null,
+    next: null,
+  })
 })
 
 test('the list shows open and unconfirmed transactions with their age', () => {
@@ -249,8 +269,8 @@ test('the list shows open and unconfirmed transactions with their age', () => {
   const second = coordinator.end(first, 'commit', partition(0), partition(1))
   coordinator.confirm(coordinator.markers.slice(0, 1))
   coordinator.nowMs += 6000
-  coordinator.ask(second, partition(2), { ageMs: 5500 })
-  coordinator.ask(second, group('g'), { ageMs: 5000 })
+  coordinator.queryOutcome(second, partition(2), { ageMs: 5500 })
+  coordinator.queryOutcome(second, group('g'), { ageMs: 5000 })
   coordinator.nowMs += 1000
   assert.deepEqual(coordinator.shard.list(coordinator.nowMs), [
     { transaction: first, state: 'committing', ageMs: 7000, participants: [partition(1)] },
@@ -267,15 +287,15 @@ test('producers expire after an hour, but not while a commit is unconfirmed', ()
   coordinator.end(owing, 'commit', partition(0))
   const { markers } = coordinator
   coordinator.nowMs += 3_000_000
-  coordinator.ask(busy, partition(1))
+  coordinator.queryOutcome(busy, partition(1))
   coordinator.nowMs = shard.nextDeadlineMs()!
-  coordinator.take(shard.tick(coordinator.nowMs))
+  coordinator.commitResult(shard.tick(coordinator.nowMs))
   assert.deepEqual(shard.producerIds(), [busy.producerId, owing.producerId])
-  answered(coordinator.tryEnd(idle, 'commit', []), 'UNKNOWN_PRODUCER_ID')
+  assertResponseError(coordinator.tryEnd(idle, 'commit', []), 'UNKNOWN_PRODUCER_ID')
   coordinator.confirm(markers)
   for (let next = shard.nextDeadlineMs(); next !== null; next = shard.nextDeadlineMs()) {
     coordinator.nowMs = next
-    coordinator.take(shard.tick(next))
+    coordinator.commitResult(shard.tick(next))
   }
   assert.deepEqual([shard.producerIds(), shard.stateBytes], [[], 0])
 })
@@ -284,33 +304,41 @@ test('a producer belongs to the user that created it', () => {
   const coordinator = new TestCoordinator()
   const transaction = coordinator.init({ principal: 'User:ann' })
   for (const principal of ['User:bob', '']) {
-    refused(coordinator.tryEnd(transaction, 'commit', [], principal), 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
+    assertRejected(coordinator.tryEnd(transaction, 'commit', [], principal), 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
   }
-  assert.equal(coordinator.take(coordinator.tryEnd(transaction, 'commit', [], 'User:ann')).error, null)
+  assert.equal(coordinator.commitResult(coordinator.tryEnd(transaction, 'commit', [], 'User:ann')).error, null)
 })
 
 test('errors name the field and the limit', () => {
   const coordinator = new TestCoordinator({ producerCountMax: 2 })
   const { shard } = coordinator
   const request = { principal: '', count: 1, timeoutMs: 0 }
-  refused(shard.init({ ...request, count: 0 }, 0), 'INVALID_REQUEST', /count is 0; it must be 1 to 100/)
-  refused(shard.init({ ...request, timeoutMs: 900_001 }, 0), 'INVALID_TRANSACTION_TIMEOUT', /timeout_ms is 900001/)
-  refused(shard.init({ ...request, count: 3 }, 0), 'OVERLOADED', /the limit is 2/)
+  assertRejected(shard.init({ ...request, count: 0 }, 0), 'INVALID_REQUEST', /count is 0; it must be 1 to 100/)
+  assertRejected(
+    shard.init({ ...request, timeoutMs: 900_001 }, 0),
+    'INVALID_TRANSACTION_TIMEOUT',
+    /timeout_ms is 900001/,
+  )
+  assertRejected(shard.init({ ...request, count: 3 }, 0), 'OVERLOADED', /the limit is 2/)
   const transaction = coordinator.init()
   const many = (count: number) => Array.from({ length: count }, (_, number) => partition(number))
-  refused(coordinator.tryEnd(transaction, 'commit', many(10_001)), 'INVALID_REQUEST', /10001.*10000/)
+  assertRejected(coordinator.tryEnd(transaction, 'commit', many(10_001)), 'INVALID_REQUEST', /10001.*10000/)
   const groups = Array.from({ length: 501 }, (_, number) => group(`g${number}`))
-  refused(coordinator.tryEnd(transaction, 'commit', groups), 'INVALID_REQUEST', /501 groups/)
-  refused(coordinator.tryEnd(transaction, 'commit', [group('')]), 'INVALID_GROUP_ID')
-  refused(
+  assertRejected(coordinator.tryEnd(transaction, 'commit', groups), 'INVALID_REQUEST', /501 groups/)
+  assertRejected(coordinator.tryEnd(transaction, 'commit', [group('')]), 'INVALID_GROUP_ID')
+  assertRejected(
     coordinator.tryEnd({ ...transaction, producerEpoch: -1 }, 'abort', []),
     'INVALID_REQUEST',
     /producer_epoch is -1/,
   )
-  refused(coordinator.tryEnd({ ...transaction, producerEpoch: 32_767 }, 'abort', []), 'INVALID_REQUEST', /0 to 32766/)
+  assertRejected(
+    coordinator.tryEnd({ ...transaction, producerEpoch: 32_767 }, 'abort', []),
+    'INVALID_REQUEST',
+    /0 to 32766/,
+  )
   assert.equal(coordinator.log.length, 1, 'nothing has changed')
   const next = coordinator.end(transaction, 'commit', ...many(10_000))
-  refused(coordinator.tryEnd(next, 'commit', [partition(10_000)]), 'CONCURRENT_TRANSACTIONS')
+  assertRejected(coordinator.tryEnd(next, 'commit', [partition(10_000)]), 'CONCURRENT_TRANSACTIONS')
 })
 
 test('the largest record fits into a batch, and its size estimate is within 20 %', () => {
@@ -326,6 +354,6 @@ test('the largest record fits into a batch, and its size estimate is within 20 %
     return { kind: 'partition', topicId: number.toString(16).padStart(32, '0'), partition: 12_345 } as const
   })
   const groups = Array.from({ length: 500 }, (_, number) => group(String(number).padStart(255, '\u20ac')))
-  coordinator.take(coordinator.tryEnd(transaction, 'commit', [...partitions, ...groups], 'User:ann'))
+  coordinator.commitResult(coordinator.tryEnd(transaction, 'commit', [...partitions, ...groups], 'User:ann'))
   assert.ok(bytesOf() < 1024 * 1024, `${bytesOf()} bytes`)
 })

@@ -64,7 +64,7 @@ export class TransactionShard {
     return this.#table.stateBytes
   }
 
-  /** Applies a committed record. Records of this shard's own requests are applied already. */
+  /** Applies a committed record while the log is replayed. A leader applies its own records when it creates them. */
   apply({ producerId, value }: TransactionRecord): void {
     invariant(!this.#isLeading, 'a leader applies its records when it creates them')
     this.#table.set(producerId, value)
@@ -74,7 +74,7 @@ export class TransactionShard {
     return Array.from(this.#table.values(), ({ producerId }) => producerId)
   }
 
-  /** Empty if the producer was removed. */
+  /** The records that restore the producer's current state; empty if the producer was removed. */
   recordsOf(producerId: number): readonly TransactionRecord[] {
     return this.#table.get(producerId) === undefined ? [] : [this.#table.unchanged(producerId)]
   }
@@ -154,7 +154,7 @@ export class TransactionShard {
       const response = { error: unknownTransaction(transaction), next: null }
       return { records: [this.#table.unchanged(transaction.producerId)], response, markers: [] }
     }
-    this.#table.use(producer, nowMs)
+    this.#table.touch(producer, nowMs)
     if (transaction.producerEpoch < producer.value.producerEpoch) {
       return this.#decisions.respondToRetry(producer, request, nowMs)
     }
@@ -169,7 +169,7 @@ export class TransactionShard {
   queryOutcome({ transaction, participant, ageMs, isAbandoned }: OutcomeQuery, nowMs: number): Change<Verdict> {
     const { producerId, producerEpoch } = transaction
     const producer = this.#table.get(producerId)
-    const unconfirmedEpoch = producer?.unconfirmedBy(participant) ?? null
+    const unconfirmedEpoch = producer?.unconfirmedEpochOf(participant) ?? null
     if (unconfirmedEpoch !== null && unconfirmedEpoch < producerEpoch) {
       // Report the earlier commit first. A marker of the later transaction would make the participant abort it.
       return ended({ producerId, producerEpoch: unconfirmedEpoch }, 'commit', participant, [])
@@ -178,10 +178,10 @@ export class TransactionShard {
       return ended(transaction, 'abort', participant, [this.#table.unchanged(producerId)])
     }
     if (producerEpoch < producer.value.producerEpoch) {
-      const isCommitted = producer.unconfirmedBy(participant) === producerEpoch
+      const isCommitted = producer.unconfirmedEpochOf(participant) === producerEpoch
       return ended(transaction, isCommitted ? 'commit' : 'abort', participant, [])
     }
-    this.#table.use(producer, nowMs)
+    this.#table.touch(producer, nowMs)
     const timeLeftMs =
       isAbandoned || producer.isDead ? 0 : Math.min(producer.value.timeoutMs - ageMs, producer.timeoutAtMs - nowMs)
     if (timeLeftMs > 0) {

@@ -28,7 +28,7 @@ export interface Marker {
   readonly participant: Participant
 }
 
-/** @param left null = none. */
+/** Returns false if `left` is null. */
 export function isSameTransaction(left: TransactionId | null, right: TransactionId): boolean {
   return left?.producerId === right.producerId && left.producerEpoch === right.producerEpoch
 }

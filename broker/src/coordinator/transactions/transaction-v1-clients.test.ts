@@ -13,7 +13,7 @@ class Ledger extends TestCoordinator {
 
   register(known: TransactionId | null = null, timeoutMs = 60_000): TransactionId {
     const request = { transactionalId, principal: '', timeoutMs, known }
-    const answer = this.take(this.shard.registered.register(request, this.nowMs))
+    const answer = this.commitResult(this.shard.registered.register(request, this.nowMs))
     assert.ok(!isStratalogError(answer))
     this.client = answer
     return answer
@@ -21,7 +21,7 @@ class Ledger extends TestCoordinator {
 
   #refusal(result: Result<unknown>): ErrorName | null {
     if (isStratalogError(result)) return result.code
-    const response = this.take(result)
+    const response = this.commitResult(result)
     return isStratalogError(response) ? response.code : null
   }
 
@@ -32,7 +32,7 @@ class Ledger extends TestCoordinator {
   /** Epoch and first sequence, or the error. */
   write(participant: Participant, baseSequence: number, transaction = this.client): readonly number[] | ErrorName {
     const request = { transactionalId, transaction, participant, baseSequence }
-    const answer = this.take(this.shard.v1Clients.translate(request, this.nowMs))
+    const answer = this.commitResult(this.shard.v1Clients.translate(request, this.nowMs))
     return isStratalogError(answer) ? answer.code : [answer.transaction.producerEpoch, answer.firstSequence]
   }
 
@@ -83,7 +83,7 @@ test('after a timeout the client is fenced until it requests a new epoch', () =>
   const first = ledger.register(null, 5000)
   ledger.join([partition(0)])
   ledger.nowMs += 5000
-  ledger.take(ledger.shard.tick(ledger.nowMs))
+  ledger.commitResult(ledger.shard.tick(ledger.nowMs))
   assert.equal(ledger.markers.length, 1)
   assert.deepEqual(
     [ledger.join([partition(0)]), ledger.write(partition(0), 0), ledger.finish('commit')],

@@ -35,7 +35,10 @@ export class TransactionV1Clients {
     this.#decisions = decisions
   }
 
-  /** Errors: those of RegisteredProducers.join, COORDINATOR_LOAD_IN_PROGRESS. */
+  /**
+   * Adds participants to the open transaction, or begins one. Fails as `RegisteredProducers.join` does, or with
+   * COORDINATOR_LOAD_IN_PROGRESS.
+   */
   join(
     { transactionalId, transaction, participants }: AddParticipantsRequest,
     nowMs: number,
@@ -43,7 +46,7 @@ export class TransactionV1Clients {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const found = this.#find(transactionalId, transaction)
-    if (found instanceof StratalogError) return this.#decisions.refuse(transaction, found)
+    if (found instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, found)
     const joinError = checkJoinable(found, participants)
     if (joinError !== null) return joinError
     const alias = found.value.registration.alias ?? { ...transaction, sequences: {} }
@@ -70,59 +73,62 @@ export class TransactionV1Clients {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const found = this.#find(transactionalId, transaction)
-    if (found instanceof StratalogError) return this.#decisions.refuse(transaction, found)
-    this.#table.use(found, nowMs)
+    if (found instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, found)
+    this.#table.touch(found, nowMs)
     const { producerId, value } = found
     const { joined, alias } = value.registration
     const key = participantKey(participant)
     if (alias === null || !joined.some((each) => participantKey(each) === key)) {
-      return this.#decisions.refuse(transaction, notOpen(transaction, `does not include ${key}`))
+      return this.#decisions.rejectAfterCommit(transaction, notOpen(transaction, `does not include ${key}`))
     }
     const firstSequence = alias.sequences[key]
-    const known = { transaction: found.transaction, firstSequence: firstSequence ?? baseSequence }
+    const translation = { transaction: found.transaction, firstSequence: firstSequence ?? baseSequence }
     if (firstSequence !== undefined || participant.kind === 'group') {
-      return { records: [], response: known, markers: [], needsLeadershipCheck: true }
+      return { records: [], response: translation, markers: [], needsLeadershipCheck: true }
     }
     const registration = {
       ...value.registration,
       alias: { ...alias, sequences: { ...alias.sequences, [key]: baseSequence } },
     }
-    return { records: [this.#table.set(producerId, { ...value, registration })], response: known, markers: [] }
+    return { records: [this.#table.set(producerId, { ...value, registration })], response: translation, markers: [] }
   }
 
   /**
    * Ends the open transaction, or repeats the previous response if there is none.
    *
-   * Errors: CONCURRENT_TRANSACTIONS; in the response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE.
+   * Errors: CONCURRENT_TRANSACTIONS. Returned as the response: PRODUCER_FENCED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE.
    */
   end({ transactionalId, transaction, outcome }: RegisteredEndRequest, nowMs: number): Result<StratalogError | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const found = this.#find(transactionalId, transaction)
-    if (found instanceof StratalogError) return this.#decisions.refuse(transaction, found)
-    this.#table.use(found, nowMs)
+    if (found instanceof StratalogError) return this.#decisions.rejectAfterCommit(transaction, found)
+    this.#table.touch(found, nowMs)
     const { producerEpoch, committedEpoch, registration } = found.value
     const { joined, alias } = registration
     if (joined.length === 0) {
-      const last = producerEpoch - 1 === committedEpoch ? 'commit' : 'abort'
-      if (alias !== null && outcome === last)
+      const lastOutcome = producerEpoch - 1 === committedEpoch ? 'commit' : 'abort'
+      if (alias !== null && outcome === lastOutcome)
         return { records: [], response: null, markers: [], needsLeadershipCheck: true }
-      return this.#decisions.refuse(transaction, notOpen(transaction, 'has not begun, or ended with the other outcome'))
+      return this.#decisions.rejectAfterCommit(
+        transaction,
+        notOpen(transaction, 'has not begun, or ended with the other outcome'),
+      )
     }
     const decision = this.#decisions.decide(found, { transaction, outcome, participants: joined }, nowMs)
     return isStratalogError(decision) ? decision : { ...decision, response: null }
   }
 
   /**
-   * Errors: UNKNOWN_PRODUCER_ID; PRODUCER_FENCED, also if the last transaction was aborted without the client's
-   * request.
+   * Finds the producer of a request. Errors: UNKNOWN_PRODUCER_ID; PRODUCER_FENCED if the client's id or epoch is stale,
+   * or if the last transaction was aborted without the client's request.
    */
   #find(transactionalId: string, transaction: TransactionId): RegisteredProducer | StratalogError {
     const producer = this.#table.registered(transactionalId) as RegisteredProducer | undefined
     if (producer === undefined) return unknownTransaction(transaction)
     const { registration, abandonedEpoch, producerEpoch } = producer.value
-    const { producerId, producerEpoch: namedEpoch } = registration.alias ?? producer.transaction
-    if (transaction.producerId !== producerId || transaction.producerEpoch !== namedEpoch) {
+    const { producerId, producerEpoch: clientEpoch } = registration.alias ?? producer.transaction
+    if (transaction.producerId !== producerId || transaction.producerEpoch !== clientEpoch) {
       // The transactional id may have had that producer id before its epochs were used up.
       const owner = this.#table.get(transaction.producerId)?.value.registration?.transactionalId
       const belongsToTransactionalId = transaction.producerId === producerId || owner === transactionalId

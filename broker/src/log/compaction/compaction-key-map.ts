@@ -41,7 +41,7 @@ export class KeyMap {
     return this.#keyCount
   }
 
-  /** Offsets of a key must ascend, and the map must not be full. */
+  /** Sets the key's last offset. Offsets of a key must ascend, and the map must not be full. */
   put(key: Buffer, offset: number): void {
     this.#setFingerprint(key)
     const at = this.#find()
@@ -55,7 +55,7 @@ export class KeyMap {
     this.#entries[at + HIGH_WORD] = Math.floor(stored / TWO_32)
   }
 
-  /** -1 if the key is absent. */
+  /** The key's last offset; -1 if the key is absent. */
   get(key: Buffer): number {
     this.#setFingerprint(key)
     const at = this.#find()
@@ -74,7 +74,7 @@ export class KeyMap {
     fingerprint[SHORT_KEY_BYTES_MAX] = HASHED
   }
 
-  /** First word of the entry with the fingerprint, or of the free entry for it. */
+  /** The index of the first word of the entry with the current fingerprint, or of the free entry where it belongs. */
   #find(): number {
     const entries = this.#entries
     const [a, b, c, d] = this.#words as unknown as [number, number, number, number]

@@ -52,9 +52,9 @@ test('a run ends at an epoch boundary, at batches in the producer state, and at 
   for (let index = 0; index < 4; index++) subject.push([{ key: 'k', value: `${index}` }])
   for (let index = 0; index < 8; index++) subject.push([{ key: 'k', value: `${index}` }], 2)
   await round(subject, {}, 2)
-  await round(subject, { remembered: null }, 2)
+  await round(subject, { trackedBaseOffsets: null }, 2)
   assert.equal(await layout(subject), '0e 1e 2e 3e 4e 5e 6e 7e 8e 9e 10e 11 12e 13')
-  await round(subject, { remembered: new Set([6]), replicatedEnd: 10 }, 2)
+  await round(subject, { trackedBaseOffsets: new Set([6]), replicatedEnd: 10 }, 2)
   assert.equal(await layout(subject), '0..3e 4..5e 6e 7..9e 10e 11 12e 13e 14')
   const epochs = [...iterateBatches(await readAll(subject.log))].map(({ header }) => header.leaderEpoch)
   assert.deepEqual(epochs.slice(0, 2), [1, 2])
@@ -85,7 +85,7 @@ test('after any producer history the log has all records, a marker for each tran
       const producerId = pick(epochs.length)
       const firstOffset = open.get(producerId)
       const records = Array.from({ length: 1 + pick(2) }, () => ({ key: `${pick(6)}`, value: `${step}` }))
-      if (random() < 0.02) subject.pushLeader(++epoch)
+      if (random() < 0.02) subject.pushLeaderChange(++epoch)
       else if (random() < 0.2) subject.push(records, epoch)
       else if (firstOffset !== undefined && random() < 0.5) {
         const end = { producerId, producerEpoch: ++epochs[producerId]!, isCommit: random() < 0.7, firstOffset }

@@ -41,12 +41,12 @@ interface Run {
   readonly epoch: number
   readonly baseOffset: number
   endOffset: number
-  count: number
+  batchCount: number
   /**
    * Whether tombstones or markers were removed from the run. A replica that copied the earlier batches from another
    * leader would miss them, so the merged batch is flagged.
    */
-  hasRemoved: boolean
+  hasRemovedTombstonesOrMarkers: boolean
   hasTransactional: boolean
 }
 
@@ -57,8 +57,8 @@ export class BatchMerger {
   readonly #openProducerIds = new Set<number>()
   #run: Run | null = null
 
-  constructor(remembered: ReadonlySet<number>) {
-    this.#trackedBaseOffsets = remembered
+  constructor(trackedBaseOffsets: ReadonlySet<number>) {
+    this.#trackedBaseOffsets = trackedBaseOffsets
   }
 
   /**
@@ -86,8 +86,8 @@ export class BatchMerger {
   finish(bytes: Buffer): MergedRun | null {
     const run = this.#run
     this.#run = null
-    if (run === null || (run.count === 1 && !run.hasTransactional)) return null
-    const batch = encodeEmptyBatch(run.endOffset - run.baseOffset, run.hasRemoved)
+    if (run === null || (run.batchCount === 1 && !run.hasTransactional)) return null
+    const batch = encodeEmptyBatch(run.endOffset - run.baseOffset, run.hasRemovedTombstonesOrMarkers)
     stampBatch(batch, 0, run.baseOffset, leaderEpochOf(bytes, run.from))
     return { from: run.from, to: run.to, batch }
   }
@@ -115,8 +115,8 @@ function begin(bytes: Buffer, at: number): Run {
     epoch: leaderEpochOf(bytes, at),
     baseOffset,
     endOffset: baseOffset,
-    count: 0,
-    hasRemoved: false,
+    batchCount: 0,
+    hasRemovedTombstonesOrMarkers: false,
     hasTransactional: false,
   }
   extend(run, bytes, at)
@@ -126,7 +126,7 @@ function begin(bytes: Buffer, at: number): Run {
 function extend(run: Run, bytes: Buffer, at: number): void {
   run.to = at + sizeOf(bytes, at)
   run.endOffset = lastOffsetOf(bytes, at) + 1
-  run.count++
-  run.hasRemoved ||= isControl(bytes, at) || lacksTombstones(bytes, at)
+  run.batchCount++
+  run.hasRemovedTombstonesOrMarkers ||= isControl(bytes, at) || lacksTombstones(bytes, at)
   run.hasTransactional ||= isTransactional(bytes, at)
 }

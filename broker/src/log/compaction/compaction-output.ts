@@ -15,24 +15,24 @@ import { Segment } from '../segment.ts'
 export class CompactionOutput {
   readonly path: string
   /** The new segment, whose indexes are still in memory. */
-  readonly fresh: Segment
+  readonly newSegment: Segment
   readonly #core: LogCore
   readonly #file: FileHandle
   #isOpen = true
 
-  private constructor(core: LogCore, path: string, fresh: Segment, file: FileHandle) {
+  private constructor(core: LogCore, path: string, newSegment: Segment, file: FileHandle) {
     this.#core = core
     this.path = path
-    this.fresh = fresh
+    this.newSegment = newSegment
     this.#file = file
   }
 
   static async begin(core: LogCore, segment: Segment): Promise<CompactionOutput> {
     const path = segment.logPath + TEMPORARY_SUFFIX
-    const fresh = Segment.empty(core.directory, segment.baseOffset, core.openFiles, segment.revision + 1)
+    const newSegment = Segment.empty(core.directory, segment.baseOffset, core.openFiles, segment.revision + 1)
     const file = await core.fileSystem.open(path, { create: true })
-    fresh.inheritAge(segment)
-    const output = new CompactionOutput(core, path, fresh, file)
+    newSegment.inheritAge(segment)
+    const output = new CompactionOutput(core, path, newSegment, file)
     try {
       await file.truncate(0)
       return output
@@ -44,19 +44,19 @@ export class CompactionOutput {
 
   /** @param bytes whole batches that continue the file. Durability: page cache. */
   async append(bytes: Buffer): Promise<void> {
-    const { fresh } = this
+    const { newSegment } = this
     const { config } = this.#core
-    const startBytes = fresh.sizeBytes
+    const startBytes = newSegment.sizeBytes
     for (let at = 0; at < bytes.length; at += sizeOf(bytes, at)) {
       const lastOffset = lastOffsetOf(bytes, at)
-      if (!fresh.canHold(lastOffset)) {
+      if (!newSegment.canHold(lastOffset)) {
         throw new LogCompactionError(
-          fresh.logPath,
+          newSegment.logPath,
           lastOffset,
           'the compacted batches do not fit the index of a segment',
         )
       }
-      fresh.addBatch(bytes, at, config.indexIntervalBytes, null)
+      newSegment.addBatch(bytes, at, config.indexIntervalBytes, null)
     }
     await this.#file.write([bytes], startBytes)
   }
@@ -90,43 +90,43 @@ export class CompactionOutput {
  *  checkpoint: the file may be either ── old indexes removed ── rename ── directory synced ── new indexes ── checkpoint
  * ```
  * Recovery distinguishes the two files by their sizes; either is valid. Missing indexes are rebuilt when needed.
- * Runs in a step of the writer loop. Reads that overlap the replacement are retried (LogCore.holds).
- * @param old a sealed segment of the log.
+ * Runs in a step of the writer loop. Reads that overlap the replacement are retried (LogCore.containsSegment).
+ * @param oldSegment a sealed segment of the log.
  * @param output covers the same offsets, and is synced.
  *
- * Durable when it resolves. Errors: LOG_DISK_FULL, with nothing changed; those of the file system, after which the log
- * has failed.
+ * Durable when it resolves. Errors: LOG_DISK_FULL, which leaves the log unchanged; file system errors, which put the
+ * log into the failed state.
  */
 export async function replaceSegment(
   core: LogCore,
   checkpointer: Checkpointer,
-  old: Segment,
-  { fresh, path }: CompactionOutput,
+  oldSegment: Segment,
+  { newSegment, path }: CompactionOutput,
 ): Promise<void> {
-  const index = core.segments.indexOf(old)
-  invariant(index !== -1 && old.sealedAtMs !== null, 'a segment to be replaced is sealed and in the log')
+  const index = core.segments.indexOf(oldSegment)
+  invariant(index !== -1 && oldSegment.sealedAtMs !== null, 'a segment to be replaced is sealed and in the log')
   invariant(
-    fresh.baseOffset === old.baseOffset && fresh.endOffset === old.endOffset,
+    newSegment.baseOffset === oldSegment.baseOffset && newSegment.endOffset === oldSegment.endOffset,
     'a compacted segment keeps its offsets',
   )
-  await recordReplacement(checkpointer, old, fresh)
+  await recordReplacement(checkpointer, oldSegment, newSegment)
   await core.indexWork.run(async () => {
-    core.replacing = old
+    core.segmentBeingReplaced = oldSegment
     try {
-      await removeIndexes(core, old)
-      await core.fileSystem.rename(path, old.logPath)
-      core.openFiles.invalidate(old.logPath)
-      fresh.sealedAtMs = old.sealedAtMs
-      fresh.cleaned = old.cleaned
-      core.segments = core.segments.with(core.segments.indexOf(old), fresh)
+      await removeIndexes(core, oldSegment)
+      await core.fileSystem.rename(path, oldSegment.logPath)
+      core.openFiles.invalidate(oldSegment.logPath)
+      newSegment.sealedAtMs = oldSegment.sealedAtMs
+      newSegment.cleaned = oldSegment.cleaned
+      core.segments = core.segments.with(core.segments.indexOf(oldSegment), newSegment)
       core.replacementCount++
-      core.tail.dropBelow(fresh.endOffset)
+      core.tail.dropBelow(newSegment.endOffset)
     } finally {
-      core.replacing = null
+      core.segmentBeingReplaced = null
     }
     await core.fileSystem.syncDirectory(core.directory)
-    if (fresh.abortedIndex === null) await removeAbortedIndex(core, old)
-    await core.retryWhileFull(() => fresh.seal(fresh.sealedAtMs ?? 0))
+    if (newSegment.abortedIndex === null) await removeAbortedIndex(core, oldSegment)
+    await core.retryWhileFull(() => newSegment.seal(newSegment.sealedAtMs ?? 0))
   })
   await core.retryWhileFull(() => checkpointer.rewrite())
 }
@@ -142,15 +142,17 @@ async function removeAbortedIndex({ fileSystem }: LogCore, { abortedIndex }: Seg
 }
 
 /** Writes to the checkpoint that the segment's file may be the old or the new one. */
-async function recordReplacement(checkpointer: Checkpointer, old: Segment, fresh: Segment): Promise<void> {
+async function recordReplacement(checkpointer: Checkpointer, oldSegment: Segment, newSegment: Segment): Promise<void> {
   // Recovery cannot distinguish files of equal size, so the recorded timestamp must be valid for both.
   const maxTimestamp =
-    fresh.sizeBytes === old.sizeBytes ? Math.max(fresh.maxTimestamp, old.maxTimestamp) : fresh.maxTimestamp
-  old.replacement = { sizeBytes: fresh.sizeBytes, maxTimestamp }
+    newSegment.sizeBytes === oldSegment.sizeBytes
+      ? Math.max(newSegment.maxTimestamp, oldSegment.maxTimestamp)
+      : newSegment.maxTimestamp
+  oldSegment.replacement = { sizeBytes: newSegment.sizeBytes, maxTimestamp }
   try {
     await checkpointer.rewrite()
   } catch (error) {
-    old.replacement = null
-    throw shortageOf(error) === null ? error : new LogDiskFullError(old.logPath, error)
+    oldSegment.replacement = null
+    throw shortageOf(error) === null ? error : new LogDiskFullError(oldSegment.logPath, error)
   }
 }

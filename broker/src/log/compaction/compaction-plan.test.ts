@@ -61,9 +61,9 @@ test('segments younger than the compaction lag wait, and all after them', () => 
 
 test('tombstones expire delete.retention.ms after their segment was compacted', () => {
   const at = (atMs: number, tombstoneCount: number) => [segment(10, { cleaned: { atMs, tombstoneCount } }), segment(20)]
-  assert.equal(plan(at(NOW_MS - 1000, 1), { cleanedEnd: 10 }).hasDueTombstones, true)
-  assert.equal(plan(at(NOW_MS - 999, 1), { cleanedEnd: 10 }).hasDueTombstones, false)
-  assert.equal(plan(at(NOW_MS - 1000, 0), { cleanedEnd: 10 }).hasDueTombstones, false)
+  assert.equal(plan(at(NOW_MS - 1000, 1), { cleanedEnd: 10 }).hasExpiredTombstones, true)
+  assert.equal(plan(at(NOW_MS - 999, 1), { cleanedEnd: 10 }).hasExpiredTombstones, false)
+  assert.equal(plan(at(NOW_MS - 1000, 0), { cleanedEnd: 10 }).hasExpiredTombstones, false)
 })
 
 test('a record that has reached the maximum lag makes its log worth compacting, whatever the dirty ratio', () => {

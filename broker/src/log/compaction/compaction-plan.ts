@@ -1,5 +1,5 @@
 /**
- * Decides what to compact in a log, and whether it is worthwhile. Pure.
+ * Decides what to compact in a log, and whether it is worthwhile. The functions have no side effects.
  *
  * ```
  *  segments  [ clean: a key at most once ][ dirty ............. ][ too young, or not committed ][ active ]
@@ -32,7 +32,7 @@ export interface CompactionPlan {
   /** The size of the dirty segments divided by the size of all segments below `end`. */
   readonly dirtyRatio: number
   /** Whether any clean segment has expired tombstones. */
-  readonly hasDueTombstones: boolean
+  readonly hasExpiredTombstones: boolean
   /** Time by which the oldest uncompacted record has exceeded `max.compaction.lag.ms`; null if it is younger. */
   readonly overdueMs: number | null
   /** Whether the active segment must be rolled so that its records are compacted in time. */
@@ -50,12 +50,13 @@ export function planCompaction(
   let end = cleanedEnd
   let cleanBytes = 0
   let dirtyBytes = 0
-  let hasDueTombstones = false
+  let hasExpiredTombstones = false
   for (const segment of segments) {
     if (segment.sealedAtMs === null || segment.endOffset > committedEnd) break
     if (segment.endOffset <= cleanedEnd) {
       cleanBytes += segment.sizeBytes
-      hasDueTombstones ||= (segment.cleaned?.tombstoneCount ?? 0) > 0 && tombstonesAreDue(segment, config, nowMs)
+      hasExpiredTombstones ||=
+        (segment.cleaned?.tombstoneCount ?? 0) > 0 && areTombstonesExpired(segment, config, nowMs)
       continue
     }
     // Because of clock skew, timestamps may be slightly in the future. Such records have age 0.
@@ -68,7 +69,7 @@ export function planCompaction(
   const overdueMs = overdueMsOf(segments, cleanedEnd, config, nowMs)
   const activeSinceMs = segments.at(-1)?.sealedAtMs === null ? segments.at(-1)!.oldestMs : null
   const isRollDue = activeSinceMs !== null && nowMs - activeSinceMs >= rollAgeMs(config)
-  return { cleanedEnd, end, dirtyRatio, hasDueTombstones, overdueMs, isRollDue }
+  return { cleanedEnd, end, dirtyRatio, hasExpiredTombstones, overdueMs, isRollDue }
 }
 
 function overdueMsOf(
@@ -95,6 +96,6 @@ export function isWorthwhile(plan: CompactionPlan, config: CompactionConfig): bo
 }
 
 /** Whether the segment's tombstones have expired. */
-export function tombstonesAreDue({ cleaned }: CompactionSegment, config: CompactionConfig, nowMs: number): boolean {
+export function areTombstonesExpired({ cleaned }: CompactionSegment, config: CompactionConfig, nowMs: number): boolean {
   return cleaned !== null && nowMs - cleaned.atMs >= config.deleteRetentionMs
 }

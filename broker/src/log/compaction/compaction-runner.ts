@@ -26,7 +26,7 @@ export class CompactionRunner {
     const core = this.#core
     invariant(this.#running === null, 'two concurrent rounds of compaction')
     core.assertReadable()
-    if (core.closing) throw new LogClosedError(core.directory)
+    if (core.isClosing) throw new LogClosedError(core.directory)
     const compaction = new Compaction(core, this.#checkpointer, this.#writer, this.#reader, round)
     const report = compaction.run()
     this.#running = { compaction, settled: report.catch(() => undefined) }

@@ -38,7 +38,7 @@ export class CompactionThread implements CompactionEngine {
   }
 
   async map(chunk: CompactionChunk): Promise<MappedChunk> {
-    const sent = sentChunk(chunk)
+    const sent = toSentChunk(chunk)
     const reply = await this.#request({ kind: 'map', chunk: sent }, [sent.bytes.buffer as ArrayBuffer])
     invariant(reply.kind === 'mapped', () => `a request to map got the reply ${reply.kind}`)
     return reply.mapped
@@ -46,7 +46,7 @@ export class CompactionThread implements CompactionEngine {
 
   async filter(request: FilterRequest): Promise<FilteredChunk> {
     const { end, tombstonesEnd, mergeEnd } = request
-    const sent = sentChunk(request)
+    const sent = toSentChunk(request)
     const ends = { end, tombstonesEnd, mergeEnd }
     const reply = await this.#request({ kind: 'filter', chunk: sent, ends }, [sent.bytes.buffer as ArrayBuffer])
     invariant(reply.kind === 'filtered', () => `a request to filter got the reply ${reply.kind}`)
@@ -92,12 +92,14 @@ export class CompactionThread implements CompactionEngine {
     invariant(entry !== null, 'the file of the compaction thread exists')
     const worker = new Worker(entry, { name: 'compaction' })
     worker.on('message', (reply: CompactionReply) => this.#pending?.resolve(reply))
-    worker.on('error', (error) => this.#ended(worker, error))
-    worker.on('exit', (code) => this.#ended(worker, new Error(`the compaction thread has exited with code ${code}`)))
+    worker.on('error', (error) => this.#onWorkerExit(worker, error))
+    worker.on('exit', (code) =>
+      this.#onWorkerExit(worker, new Error(`the compaction thread has exited with code ${code}`)),
+    )
     return worker
   }
 
-  #ended(worker: Worker, error: Error): void {
+  #onWorkerExit(worker: Worker, error: Error): void {
     if (this.#worker === worker) this.#worker = null
     this.#pending?.reject(error)
   }
@@ -105,15 +107,15 @@ export class CompactionThread implements CompactionEngine {
 
 function workerEntry(): URL | null {
   // Code that is bundled as CommonJS has no URL.
-  const here: string | undefined = import.meta.url
-  if (here === undefined) return null
+  const moduleUrl: string | undefined = import.meta.url
+  if (moduleUrl === undefined) return null
   // `.ts` from source, `.js` when compiled.
-  const extension = here.slice(-3)
-  const entry = new URL(`./compaction-worker${extension}`, here)
+  const extension = moduleUrl.slice(-3)
+  const entry = new URL(`./compaction-worker${extension}`, moduleUrl)
   return existsSync(entry) ? entry : null
 }
 
 /** Copies the chunk into memory that can be transferred. */
-function sentChunk({ bytes, baseOffset, minEpoch, aborted = [] }: CompactionChunk): SentChunk {
-  return { bytes: new Uint8Array(bytes), baseOffset, minEpoch: minEpoch, aborted }
+function toSentChunk({ bytes, baseOffset, minEpoch, aborted = [] }: CompactionChunk): SentChunk {
+  return { bytes: new Uint8Array(bytes), baseOffset, minEpoch, aborted }
 }

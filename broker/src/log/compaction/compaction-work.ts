@@ -43,8 +43,8 @@ export interface RoundStart {
   readonly offsetCount: number
   /** Size limit of the key map, exceeded only if the keys of a single batch need more. */
   readonly mapBytesMax: number
-  /** Base offsets of batches that are not merged with others. Default none. */
-  readonly remembered?: ReadonlySet<number>
+  /** Base offsets of the batches that the producer state tracks, which are never merged. Default none. */
+  readonly trackedBaseOffsets?: ReadonlySet<number>
 }
 
 export interface MappedChunk {
@@ -87,7 +87,8 @@ export class ChunkFault extends Error {
 }
 
 /**
- * One round at a time: `begin`, `map` for each chunk of the dirty part, `filter` for each chunk of the log, `end`.
+ * Does the CPU work of one round at a time. A round calls `begin`, then `map` for each chunk of the dirty part, then
+ * `filter` for each chunk of the log, then `end`.
  * Errors: {@link ChunkFault} for a corrupt batch.
  */
 export interface CompactionEngine {
@@ -101,10 +102,10 @@ export interface CompactionEngine {
 /** An engine that runs on the calling thread. */
 export class InlineCompactionEngine implements CompactionEngine {
   #map: KeyMap | null = null
-  #merger = new BatchMerger(NONE)
+  #merger = new BatchMerger(NO_OFFSETS)
 
-  begin({ offsetCount, mapBytesMax, remembered = NONE }: RoundStart): void {
-    this.#merger = new BatchMerger(remembered)
+  begin({ offsetCount, mapBytesMax, trackedBaseOffsets = NO_OFFSETS }: RoundStart): void {
+    this.#merger = new BatchMerger(trackedBaseOffsets)
     this.#map = new KeyMap(Math.min(offsetCount, Math.floor(mapBytesMax / KEY_BYTES)))
   }
 
@@ -122,7 +123,7 @@ export class InlineCompactionEngine implements CompactionEngine {
   }
 
   filter(request: FilterRequest): FilteredChunk {
-    const tally = { removedCount: 0, tombstoneCount: 0 }
+    const counts = { removedCount: 0, tombstoneCount: 0 }
     const { bytes, end, mergeEnd } = request
     const parts: Buffer[] = []
     let keptFrom = 0
@@ -136,13 +137,13 @@ export class InlineCompactionEngine implements CompactionEngine {
       if (baseOffsetOf(bytes, at) >= end) break
       if (mergeEnd > 0) replace(this.#merger.add(bytes, at, mergeEnd))
       if (isControl(bytes, at)) continue
-      const batch = aborted.has(bytes, at) ? withoutRecords(bytes, at, tally) : this.#filterBatch(request, at, tally)
+      const batch = aborted.has(bytes, at) ? withoutRecords(bytes, at, counts) : this.#filterBatch(request, at, counts)
       if (batch !== null) replace({ from: at, to: at + sizeOf(bytes, at), batch })
     }
     replace(this.#merger.finish(bytes))
-    if (parts.length === 0) return { bytes: null, ...tally }
+    if (parts.length === 0) return { bytes: null, ...counts }
     parts.push(bytes.subarray(keptFrom))
-    return { bytes: Buffer.concat(parts), ...tally }
+    return { bytes: Buffer.concat(parts), ...counts }
   }
 
   end(): void {
@@ -161,7 +162,7 @@ export class InlineCompactionEngine implements CompactionEngine {
   #filterBatch(
     { bytes, tombstonesEnd }: FilterRequest,
     at: number,
-    tally: { removedCount: number; tombstoneCount: number },
+    counts: { removedCount: number; tombstoneCount: number },
   ): Buffer | null {
     const map = this.#map!
     let removedCount = 0
@@ -184,8 +185,8 @@ export class InlineCompactionEngine implements CompactionEngine {
       ),
     )
     if (filtered === UNREADABLE) return null
-    tally.removedCount += removedCount
-    tally.tombstoneCount += tombstoneCount
+    counts.removedCount += removedCount
+    counts.tombstoneCount += tombstoneCount
     return filtered
   }
 }
@@ -194,14 +195,14 @@ export class InlineCompactionEngine implements CompactionEngine {
  * Removes all records from a batch of an aborted transaction. Returns null if the batch has no records or they cannot
  * be decoded.
  */
-function withoutRecords(bytes: Buffer, at: number, tally: { removedCount: number }): Buffer | null {
+function withoutRecords(bytes: Buffer, at: number, counts: { removedCount: number }): Buffer | null {
   const filtered = unlessUnreadable(() => filterBatch(bytes, at, () => false))
   if (filtered === UNREADABLE || filtered === null) return null
-  tally.removedCount += recordCountOf(bytes, at)
+  counts.removedCount += recordCountOf(bytes, at)
   return filtered
 }
 
-const NONE: ReadonlySet<number> = new Set()
+const NO_OFFSETS: ReadonlySet<number> = new Set()
 
 const UNREADABLE = Symbol('a batch whose records cannot be read')
 

@@ -38,9 +38,9 @@ function handle(request: CompactionRequest): CompactionReply {
       engine.begin(request.start)
       return { kind: 'done' }
     case 'map':
-      return { kind: 'mapped', mapped: engine.map(received(request.chunk)) }
+      return { kind: 'mapped', mapped: engine.map(fromSentChunk(request.chunk)) }
     case 'filter': {
-      const { bytes, ...filtered } = engine.filter({ ...received(request.chunk), ...request.ends })
+      const { bytes, ...filtered } = engine.filter({ ...fromSentChunk(request.chunk), ...request.ends })
       return { kind: 'filtered', filtered, bytes }
     }
     case 'end':
@@ -49,11 +49,11 @@ function handle(request: CompactionRequest): CompactionReply {
   }
 }
 
-function received({ bytes, ...chunk }: SentChunk): CompactionChunk {
+function fromSentChunk({ bytes, ...chunk }: SentChunk): CompactionChunk {
   return { ...chunk, bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) }
 }
 
-function failure(error: unknown): CompactionReply {
+function errorReply(error: unknown): CompactionReply {
   if (error instanceof ChunkFault) {
     return { kind: 'fault', offset: error.offset, at: error.at, reason: error.reason }
   }
@@ -67,7 +67,7 @@ port.on('message', (request: CompactionRequest) => {
   try {
     reply = handle(request)
   } catch (error) {
-    reply = failure(error)
+    reply = errorReply(error)
   }
   // Large buffers are transferred. Small ones are copied, because they are slices of Node's shared pool.
   const bytes = reply.kind === 'filtered' ? reply.bytes : null

@@ -33,7 +33,7 @@ async function fill(subject: CompactedLog, batchCount: number, keyCount = 5, epo
 test('keeps the last record of each key at its offset, and the header of every batch', async () => {
   const subject = await CompactedLog.open(new FakeFileSystem())
   await fill(subject, 20)
-  subject.pushLeader(2)
+  subject.pushLeaderChange(2)
   await fill(subject, 20, 5, 2)
   const before = subject.log.sizeBytes
   const report = await subject.compact()
@@ -176,7 +176,7 @@ test('the last record of the log stays, even if it is an expired tombstone', asy
   ])
   await subject.log.flush()
   await subject.log.roll()
-  subject.pushLeader(2)
+  subject.pushLeaderChange(2)
   await subject.log.flush()
   await subject.compact()
   subject.advance(100)
@@ -284,7 +284,7 @@ test('reads, searches by time and scrubbing run while segments are replaced', as
   await reopened.check()
   for (let at = 1_000; at < 1_000 + log.logEndOffset; at += 17) {
     const hit = await log.offsetForTimestamp(at, log.logEndOffset)
-    assert.equal(hit?.offset ?? null, CompactedModel.firstAt(await readAll(log), at), `at ${at}`)
+    assert.equal(hit?.offset ?? null, CompactedModel.firstOffsetAt(await readAll(log), at), `at ${at}`)
   }
   assert.equal(model.endOffset, log.logEndOffset)
 })
@@ -418,7 +418,7 @@ test('property: a log that is compacted at any time keeps the last record of eac
       let epoch = 1
       for (const each of steps) {
         if (each.do === 'append') subject.push(each.records, epoch)
-        else if (each.do === 'leader') subject.pushLeader(++epoch)
+        else if (each.do === 'leader') subject.pushLeaderChange(++epoch)
         else if (each.do === 'roll') await subject.log.roll()
         else if (each.do === 'wait') subject.advance(100)
         else if (each.do === 'restart') {

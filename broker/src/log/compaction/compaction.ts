@@ -36,7 +36,7 @@ import type { LogWriter } from '../log-writer.ts'
 import type { Segment } from '../segment.ts'
 import { TransactionReads } from '../transaction-reads.ts'
 import { CompactionOutput, replaceSegment } from './compaction-output.ts'
-import { type CompactionConfig, type CompactionPlan, planCompaction, tombstonesAreDue } from './compaction-plan.ts'
+import { areTombstonesExpired, type CompactionConfig, type CompactionPlan, planCompaction } from './compaction-plan.ts'
 import { ChunkFault, type CompactionChunk, type CompactionEngine } from './compaction-work.ts'
 
 export interface CompactionRound {
@@ -50,8 +50,8 @@ export interface CompactionRound {
    * Rechecks that all followers have the log below `end`, because new ones may have joined. Default: always true.
    */
   readonly isReplicated?: (end: number) => boolean
-  /** Base offsets of batches that must not be merged with others. Null disables merging. */
-  readonly remembered: ReadonlySet<number> | null
+  /** Base offsets of the batches that the producer state tracks, which are never merged. Null disables merging. */
+  readonly trackedBaseOffsets: ReadonlySet<number> | null
   readonly mapBytesMax: number
   /** Called with the number of bytes read or written; resolves when the round may continue. */
   readonly throttle: (bytes: number) => Promise<void>
@@ -74,7 +74,7 @@ const CHUNK_BYTES = 1024 * 1024
 interface FilterPass {
   readonly mappedEnd: Offset
   /** Whether the segment's tombstones have expired. */
-  readonly isDue: boolean
+  readonly hasExpiredTombstones: boolean
   /** Whether the log has a dirty part, in which case the round filters every segment from the log start. */
   readonly isDirty: boolean
 }
@@ -112,15 +112,20 @@ export class Compaction {
   }
 
   /**
+   * Runs the round.
    * Errors: LOG_CLOSED, LOG_DISK_FULL (nothing is lost), LOG_SEGMENT_CORRUPT (also reported to the log's listener),
-   * LOG_COMPACTION_FAILED, LOG_IO_FAILED, those of the file system.
+   * LOG_COMPACTION_FAILED, LOG_IO_FAILED, file system errors.
    */
   async run(): Promise<CompactionReport> {
-    const { engine, config, committedEnd, mapBytesMax, remembered } = this.#round
+    const { engine, config, committedEnd, mapBytesMax, trackedBaseOffsets } = this.#round
     const core = this.#core
     const cleanedEnd = toOffset(Math.max(core.cleanedEnd, core.logStartOffset))
     const plan = planCompaction(core.segments, cleanedEnd, config, core.options.clock.nowMs(), committedEnd)
-    await engine.begin({ offsetCount: plan.end - plan.cleanedEnd, mapBytesMax, remembered: remembered ?? new Set() })
+    await engine.begin({
+      offsetCount: plan.end - plan.cleanedEnd,
+      mapBytesMax,
+      trackedBaseOffsets: trackedBaseOffsets ?? new Set(),
+    })
     let mappedEnd: Offset
     try {
       mappedEnd = await this.#mapDirty(plan)
@@ -146,7 +151,7 @@ export class Compaction {
         for await (const chunk of this.#chunks(file, segment)) {
           const at = chunk.starts.find((start) => lastOffsetOf(chunk.buffer, start) >= cleanedEnd)
           if (at === undefined) continue
-          const mapped = await this.#inChunk(segment, chunk, at, (rest) => this.#round.engine.map(rest))
+          const mapped = await this.#processChunk(segment, chunk, at, (rest) => this.#round.engine.map(rest))
           mappedEnd = toOffset(mapped.mappedEnd)
           if (mapped.isFull) return true
         }
@@ -166,26 +171,32 @@ export class Compaction {
       const { sealedAtMs, baseOffset, endOffset, cleaned } = segment
       if (sealedAtMs === null || baseOffset >= mappedEnd) break
       invariant(endOffset <= committedEnd, 'only what is committed is compacted')
-      const isDue = tombstonesAreDue(segment, config, nowMs)
+      const hasExpiredTombstones = areTombstonesExpired(segment, config, nowMs)
       const isDirty = end > cleanedEnd
-      if (!isDirty && !(isDue && cleaned!.tombstoneCount > 0)) continue
-      await this.#withFile(segment, (file) => this.#filterSegment(segment, file, { mappedEnd, isDue, isDirty }))
+      if (!isDirty && !(hasExpiredTombstones && cleaned!.tombstoneCount > 0)) continue
+      await this.#withFile(segment, (file) =>
+        this.#filterSegment(segment, file, { mappedEnd, hasExpiredTombstones, isDirty }),
+      )
     }
   }
 
-  async #filterSegment(segment: Segment, file: FileHandle, { mappedEnd, isDue, isDirty }: FilterPass): Promise<void> {
-    const { engine, replicatedEnd, committedEnd, remembered } = this.#round
+  async #filterSegment(
+    segment: Segment,
+    file: FileHandle,
+    { mappedEnd, hasExpiredTombstones, isDirty }: FilterPass,
+  ): Promise<void> {
+    const { engine, replicatedEnd, committedEnd, trackedBaseOffsets } = this.#round
     const lastRecord = this.#core.controlRuns.visibleEnd(committedEnd) - 1
     const removableEnd = Math.max(0, Math.min(replicatedEnd, lastRecord))
-    const tombstonesEnd = isDue ? Math.min(removableEnd, segment.endOffset) : 0
+    const tombstonesEnd = hasExpiredTombstones ? Math.min(removableEnd, segment.endOffset) : 0
     // Merging needs a pass from the log start, because earlier segments determine whether a marker is obsolete.
-    const mergeEnd = isDirty && remembered !== null ? removableEnd : 0
+    const mergeEnd = isDirty && trackedBaseOffsets !== null ? removableEnd : 0
     let output: CompactionOutput | null = null
     let tombstoneCount = 0
     let removedCount = 0
     try {
       for await (const chunk of this.#chunks(file, segment)) {
-        const filtered = await this.#inChunk(segment, chunk, 0, (whole) =>
+        const filtered = await this.#processChunk(segment, chunk, 0, (whole) =>
           engine.filter({ ...whole, end: mappedEnd, tombstonesEnd, mergeEnd }),
         )
         tombstoneCount += filtered.tombstoneCount
@@ -235,11 +246,11 @@ export class Compaction {
       this.#writer.wake()
       this.#totals.replacedCount++
       this.#totals.bytesBefore += segment.sizeBytes
-      this.#totals.bytesAfter += output.fresh.sizeBytes
+      this.#totals.bytesAfter += output.newSegment.sizeBytes
     })
   }
 
-  /** Runs in a step of the writer loop. */
+  /** Advances the cleaned end and writes it to the checkpoint. Runs in a step of the writer loop. */
   async #recordProgress(mappedEnd: Offset): Promise<void> {
     const core = this.#core
     this.#assertRunning()
@@ -255,7 +266,7 @@ export class Compaction {
       try {
         await this.#checkpointer.rewrite()
       } catch (error) {
-        // A shortage is ignored, because the next checkpoint also records the progress.
+        // Ignore a lack of disk space, file handles or memory, because the next checkpoint also records the progress.
         if (shortageOf(error) === null) throw error
       }
     })
@@ -306,7 +317,7 @@ export class Compaction {
   }
 
   /** Calls `work` with the batches from byte `at` on. */
-  async #inChunk<T>(
+  async #processChunk<T>(
     segment: Segment,
     { buffer, starts, wholeBytes, baseOffset: chunkBase }: LocatedChunk,
     at: number,
@@ -316,9 +327,9 @@ export class Compaction {
     const baseOffset = before === undefined ? chunkBase : lastOffsetOf(buffer, before) + 1
     const minEpoch = this.#core.epochs.epochAt(toOffset(baseOffset))
     const end = lastOffsetOf(buffer, starts.at(-1)!) + 1
-    const aborted = await this.#transactions.aborted(toOffset(baseOffset), toOffset(end))
+    const aborted = await this.#transactions.abortedTransactions(toOffset(baseOffset), toOffset(end))
     try {
-      return await work({ bytes: buffer.subarray(at, wholeBytes), baseOffset, minEpoch: minEpoch, aborted })
+      return await work({ bytes: buffer.subarray(at, wholeBytes), baseOffset, minEpoch, aborted })
     } catch (error) {
       if (!(error instanceof ChunkFault)) throw error
       return await this.#failOnCorruption(segment, error.offset, error.reason)

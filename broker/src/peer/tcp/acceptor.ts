@@ -21,8 +21,8 @@ import type { PeerLimits } from './peer-limits.ts'
 
 export interface AcceptorListener {
   /** The peer at the other end of this broker's outgoing connections to `brokerId`; null if they are not up. */
-  dialledAs(brokerId: number): PeerIdentity | null
-  /** A peer sent a hello on its control connection, on connecting or after registering. It can now be dialled. */
+  outgoingPeerOf(brokerId: number): PeerIdentity | null
+  /** Called when a peer sends a hello on its control connection, after it connects or registers. It can be dialled. */
   onPeerSeen(brokerId: number, address: PeerAddress | null): void
   /** A peer will pause for up to `forMs`. */
   onPause(brokerId: number, forMs: number): void
@@ -42,7 +42,7 @@ export class Acceptor {
   #context: PeerContext | null = null
   #listener: AcceptorListener | null = null
   /** Starts reading from an accepted socket. Null before {@link begin}, so nothing is read until then. */
-  #open: ((socket: Socket) => void) | null = null
+  #startReading: ((socket: Socket) => void) | null = null
   readonly #connectionsMax: number
 
   constructor(connectionsMax: number) {
@@ -68,7 +68,7 @@ export class Acceptor {
   begin(context: PeerContext, listener: AcceptorListener): void {
     this.#context = context
     this.#listener = listener
-    const open = context.sockets.acceptor(
+    const startReading = context.sockets.acceptor(
       {
         onReady: (socket, certificate) => this.#accept(socket, certificate, context),
         onRefused: ({ remoteAddress, remotePort }, reason) => {
@@ -78,8 +78,8 @@ export class Acceptor {
       },
       context.limits.handshakeTimeoutMs,
     )
-    this.#open = open
-    for (const socket of this.#sockets) if (!socket.destroyed) open(socket)
+    this.#startReading = startReading
+    for (const socket of this.#sockets) if (!socket.destroyed) startReading(socket)
   }
 
   tick(): void {
@@ -90,7 +90,7 @@ export class Acceptor {
   }
 
   /** Closes the connections that a broker has opened. */
-  drop(brokerId: number, reason: string): void {
+  closeConnectionsFrom(brokerId: number, reason: string): void {
     for (const connection of this.#connections) {
       if (connection.peer?.brokerId === brokerId && connection.channel !== 'request') connection.close(reason)
     }
@@ -112,7 +112,7 @@ export class Acceptor {
     }
     this.#sockets.add(socket)
     socket.once('close', () => this.#sockets.delete(socket))
-    this.#open?.(socket)
+    this.#startReading?.(socket)
   }
 
   #accept(socket: Socket, certificate: PeerCertificate | null, context: PeerContext): void {
@@ -149,7 +149,7 @@ export class Acceptor {
 
   /** Processes connected with this id, in either direction, that have sent data recently. */
   #processesOf(brokerId: number, { peerTimeoutMs, pingIntervalMs }: PeerLimits): PeerIdentity[] {
-    const dialled = this.#listener?.dialledAs(brokerId) ?? null
+    const dialled = this.#listener?.outgoingPeerOf(brokerId) ?? null
     const processes = dialled === null ? [] : [dialled]
     const silentTicksMax = Math.ceil(peerTimeoutMs / pingIntervalMs)
     for (const { peer, channel, silentTicks } of this.#connections) {

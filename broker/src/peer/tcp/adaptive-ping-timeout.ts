@@ -11,7 +11,7 @@
 const PERIOD_MS = 15_000
 /** Until it has sent this many responses, a peer gets the full timeout. */
 const WARM_UP_RESPONSES = 10
-/** Minimum timeout as a fraction of the limit. Garbage collection and busy disks rarely stall a peer for that long. */
+/** Minimum timeout as a fraction of the maximum. Garbage collection and busy disks rarely stall a peer this long. */
 const MIN_FRACTION = 0.5
 /** The timeout is this multiple of the slowest response time. */
 const SLOWEST_FACTOR = 4
@@ -19,7 +19,7 @@ const SLOWEST_FACTOR = 4
 const PAUSE_MS_MAX = 5_000
 
 export class AdaptivePingTimeout {
-  readonly #limitMs: number
+  readonly #maxTimeoutMs: number
   #responseCount = 0
   #slowestMs = 0
   #previousPeriodSlowestMs = 0
@@ -28,12 +28,12 @@ export class AdaptivePingTimeout {
   #pauseMs = 0
   #pauseEndMs = 0
 
-  /** @param limitMs the timeout for a peer that is slow or not measured yet. */
-  constructor(limitMs: number) {
-    this.#limitMs = limitMs
+  /** @param maxTimeoutMs the timeout for a peer that is slow or not measured yet. */
+  constructor(maxTimeoutMs: number) {
+    this.#maxTimeoutMs = maxTimeoutMs
   }
 
-  get ms(): number {
+  get timeoutMs(): number {
     return this.#pauseMs + this.#baseTimeoutMs
   }
 
@@ -58,9 +58,9 @@ export class AdaptivePingTimeout {
   }
 
   get #baseTimeoutMs(): number {
-    const limitMs = this.#limitMs
-    if (this.#responseCount < WARM_UP_RESPONSES) return limitMs
+    const maxTimeoutMs = this.#maxTimeoutMs
+    if (this.#responseCount < WARM_UP_RESPONSES) return maxTimeoutMs
     const slowestMs = Math.max(this.#slowestMs, this.#previousPeriodSlowestMs)
-    return Math.min(limitMs, Math.max(limitMs * MIN_FRACTION, slowestMs * SLOWEST_FACTOR))
+    return Math.min(maxTimeoutMs, Math.max(maxTimeoutMs * MIN_FRACTION, slowestMs * SLOWEST_FACTOR))
   }
 }

@@ -38,7 +38,7 @@ export class FrameConnection {
   readonly #listener: FrameConnectionListener
   readonly #limits: PeerLimits
   readonly #stats: PeerStats
-  /** The remote address, for the log; a socket loses it on close. */
+  /** The remote address, for the log. It is stored here because a closed socket no longer reports it. */
   readonly remote: string
   #closeReason: string | null = null
   #protocolVersion: number | null = null
@@ -84,7 +84,7 @@ export class FrameConnection {
    *
    * @param versions the peer's protocol versions. This broker must support at least one of them.
    */
-  trust(versions: ProtocolVersions): void {
+  completeHandshake(versions: ProtocolVersions): void {
     this.#protocolVersion = agreedVersion(PROTOCOL_VERSIONS, versions)
     this.#reader.limits = this.#limits.frames
   }
@@ -101,24 +101,25 @@ export class FrameConnection {
   send(frames: readonly EncodedFrame[], onWritten?: () => void): void {
     if (this.#closeReason !== null) return
     const pieces: Buffer[] = []
-    let joined: Buffer[] = []
-    const endJoined = (): void => {
-      if (joined.length > 0) pieces.push(joined.length === 1 ? joined[0]! : Buffer.concat(joined))
-      joined = []
+    let smallBuffers: Buffer[] = []
+    const flushSmallBuffers = (): void => {
+      if (smallBuffers.length > 0)
+        pieces.push(smallBuffers.length === 1 ? smallBuffers[0]! : Buffer.concat(smallBuffers))
+      smallBuffers = []
     }
     for (const { head, payload, sizeBytes } of frames) {
       this.#stats.framesSent++
       this.#stats.bytesSent += sizeBytes
-      joined.push(head)
+      smallBuffers.push(head)
       for (const chunk of payload) {
-        if (chunk.length < JOINED_BYTES_MAX) joined.push(chunk)
+        if (chunk.length < JOINED_BYTES_MAX) smallBuffers.push(chunk)
         else {
-          endJoined()
+          flushSmallBuffers()
           pieces.push(chunk)
         }
       }
     }
-    endJoined()
+    flushSmallBuffers()
     if (pieces.length === 0) return
     writeFrame(this.#socket, pieces, (error) => {
       if (!error) onWritten?.()
@@ -126,7 +127,7 @@ export class FrameConnection {
   }
 
   /** Sends a frame and closes. */
-  sendLast(frame: PeerFrame, reason: string): void {
+  sendAndClose(frame: PeerFrame, reason: string): void {
     if (this.#closeReason !== null) return
     const { head } = encodeFrame(frame)
     this.#closeReason = reason

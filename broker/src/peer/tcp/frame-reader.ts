@@ -30,11 +30,11 @@ export class FrameReader {
   #limits: FrameLimits
   readonly #sink: FrameSink
   readonly #prefix: Buffer = Buffer.allocUnsafe(FRAME_PREFIX_BYTES)
-  #prefixFilled = 0
+  #prefixFilledBytes = 0
   #headerBytes = 0
   /** Header and payload of the frame that is arriving; null between frames. */
   #frame: Buffer | null = null
-  #frameFilled = 0
+  #frameFilledBytes = 0
 
   constructor(limits: FrameLimits, sink: FrameSink) {
     this.#limits = limits
@@ -51,13 +51,13 @@ export class FrameReader {
    * after that read. Returns null if the next bytes must be passed to {@link push} instead.
    */
   readTarget(): Buffer | null {
-    if (this.#frame === null || this.#frame.length - this.#frameFilled < DIRECT_READ_BYTES_MIN) return null
-    return this.#frame.subarray(this.#frameFilled)
+    if (this.#frame === null || this.#frame.length - this.#frameFilledBytes < DIRECT_READ_BYTES_MIN) return null
+    return this.#frame.subarray(this.#frameFilledBytes)
   }
 
   /** Reports that `count` bytes were read into {@link readTarget}. */
   commitRead(count: number): void {
-    this.#frameFilled += count
+    this.#frameFilledBytes += count
     this.#emitIfComplete()
   }
 
@@ -71,12 +71,12 @@ export class FrameReader {
     while (position < chunk.length) {
       if (this.#frame === null) {
         position = this.#takePrefix(chunk, position)
-        if (this.#prefixFilled < FRAME_PREFIX_BYTES) return null
+        if (this.#prefixFilledBytes < FRAME_PREFIX_BYTES) return null
         const problem = this.#checkPrefix()
         if (problem !== null) return problem
         const bytes = this.#frameBytes()
         this.#frame = bytes < ADOPTED_BYTES_MIN ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
-        this.#frameFilled = 0
+        this.#frameFilledBytes = 0
       }
       position = this.#fill(this.#frame, chunk, position)
       if (!this.#emitIfComplete()) return null
@@ -85,9 +85,9 @@ export class FrameReader {
   }
 
   #takePrefix(chunk: Buffer, position: number): number {
-    const end = Math.min(chunk.length, position + FRAME_PREFIX_BYTES - this.#prefixFilled)
-    chunk.copy(this.#prefix, this.#prefixFilled, position, end)
-    this.#prefixFilled += end - position
+    const end = Math.min(chunk.length, position + FRAME_PREFIX_BYTES - this.#prefixFilledBytes)
+    chunk.copy(this.#prefix, this.#prefixFilledBytes, position, end)
+    this.#prefixFilledBytes += end - position
     return end
   }
 
@@ -112,18 +112,18 @@ export class FrameReader {
   }
 
   #fill(frame: Buffer, chunk: Buffer, position: number): number {
-    const end = Math.min(chunk.length, position + frame.length - this.#frameFilled)
-    chunk.copy(frame, this.#frameFilled, position, end)
-    this.#frameFilled += end - position
+    const end = Math.min(chunk.length, position + frame.length - this.#frameFilledBytes)
+    chunk.copy(frame, this.#frameFilledBytes, position, end)
+    this.#frameFilledBytes += end - position
     return end
   }
 
   /** @returns false if the sink asked to stop. */
   #emitIfComplete(): boolean {
     const frame = this.#frame
-    if (frame === null || this.#frameFilled < frame.length) return true
+    if (frame === null || this.#frameFilledBytes < frame.length) return true
     this.#frame = null
-    this.#prefixFilled = 0
+    this.#prefixFilledBytes = 0
     return this.#sink(frame.subarray(0, this.#headerBytes), frame.subarray(this.#headerBytes))
   }
 }

@@ -18,7 +18,7 @@ import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerIdentity } from '../peer-network.ts'
 import { errorToSend } from '../request-errors.ts'
 import { FrameConnection } from './frame-connection.ts'
-import { PAUSE, PAUSE_BYTES } from './pause-announcement.ts'
+import { PAUSE_ANNOUNCEMENT, PAUSE_BYTES } from './pause-announcement.ts'
 import { helloFrame, type PeerContext } from './peer-context.ts'
 
 export interface AcceptListener {
@@ -42,8 +42,8 @@ export class IncomingConnection {
   #channel: ChannelKind | null = null
   #peer: PeerIdentity | null = null
   #hasReceivedFirstFrame = false
-  #requestCount = 0
-  #receivedBytes = 0
+  #inFlightRequestCount = 0
+  #receivedBytesAtLastTick = 0
   #silentTicks = 0
 
   /** @param certificate null without TLS. */
@@ -78,8 +78,8 @@ export class IncomingConnection {
   /** Called once per ping interval. Closes the connection after `ticksMax` intervals without data. */
   tick(ticksMax: number): void {
     const { receivedBytes } = this.#connection
-    this.#silentTicks = receivedBytes === this.#receivedBytes ? this.#silentTicks + 1 : 0
-    this.#receivedBytes = receivedBytes
+    this.#silentTicks = receivedBytes === this.#receivedBytesAtLastTick ? this.#silentTicks + 1 : 0
+    this.#receivedBytesAtLastTick = receivedBytes
     if (this.#silentTicks > ticksMax) this.close('idle timeout')
   }
 
@@ -130,15 +130,15 @@ export class IncomingConnection {
   }
 
   #onAnnouncement(kind: string, body: Buffer, brokerId: number): void {
-    if (kind !== PAUSE) this.#context.listener.onAnnouncement(kind, body, brokerId)
+    if (kind !== PAUSE_ANNOUNCEMENT) this.#context.listener.onAnnouncement(kind, body, brokerId)
     else if (body.length === PAUSE_BYTES) this.#listener.onPause(brokerId, body.readUInt32BE())
   }
 
   #onHello(hello: Hello): void {
     const peer = hello.identity
-    const refusal = this.#refusalOf(hello)
-    if (refusal !== null) {
-      this.#refuse(refusal, peer)
+    const rejection = this.#admitHello(hello)
+    if (rejection !== null) {
+      this.#refuse(rejection, peer)
       return
     }
     this.#peer = peer
@@ -146,16 +146,17 @@ export class IncomingConnection {
     if (this.#channel !== null) this.#listener.onHello(hello, this.#channel)
   }
 
-  #refusalOf(hello: Hello): Rejection | null {
+  /** Validates a hello, and completes the handshake if it is the first. Returns the reason to reject it, or null. */
+  #admitHello(hello: Hello): Rejection | null {
     const { listener, identity } = this.#context
     const peer = hello.identity
-    const refusal = rejectionOf(hello, {
-      own: identity(),
+    const helloRejection = rejectionOf(hello, {
+      local: identity(),
       brokerId: this.#peer?.brokerId ?? null,
       certificate: this.#certificate,
-      refusal: (each) => listener.rejectionOf(each),
+      extraCheck: (each) => listener.rejectionOf(each),
     })
-    if (refusal !== null) return refusal
+    if (helloRejection !== null) return helloRejection
     if (this.#peer !== null) {
       const isSame = this.#peer.directoryId === peer.directoryId
       return isSame ? null : unavailable(`broker ${peer.brokerId} changed its directory within a connection`)
@@ -165,12 +166,13 @@ export class IncomingConnection {
     if (rejection !== null) return rejection
     this.#channel = hello.channel
     this.#cancelTimeout()
-    this.#connection.trust(hello.versions)
+    this.#connection.completeHandshake(hello.versions)
     return null
   }
 
   /**
-   * Delivers Raft messages. Each Raft node belongs to one broker, so a mismatch means that a broker has the wrong id.
+   * Delivers Raft messages. Each Raft node belongs to one broker. If a message's nodes do not belong to the two brokers
+   * of this connection, one of the brokers has the wrong id, and the connection is closed.
    */
   #onMessages(messages: readonly Message<Buffer>[], peer: PeerIdentity): void {
     const { listener, identity, stats } = this.#context
@@ -194,11 +196,14 @@ export class IncomingConnection {
     peer: PeerIdentity,
   ): Promise<void> {
     const { limits } = this.#context
-    if (this.#requestCount >= limits.requestsMax) {
-      const error = new StratalogError('OVERLOADED', `${this.#requestCount} requests of this peer are in flight`)
+    if (this.#inFlightRequestCount >= limits.requestsMax) {
+      const error = new StratalogError(
+        'OVERLOADED',
+        `${this.#inFlightRequestCount} requests of this peer are in flight`,
+      )
       return this.#connection.sendFrame({ kind: 'error', id, error })
     }
-    this.#requestCount++
+    this.#inFlightRequestCount++
     try {
       const response = await this.#context.listener.onRequest(request, body, peer)
       // The peer may have lost its access while the request waited.
@@ -209,7 +214,7 @@ export class IncomingConnection {
     } catch (error) {
       this.#connection.sendFrame({ kind: 'error', id, error: this.#errorFor(error, request, peer) })
     } finally {
-      this.#requestCount--
+      this.#inFlightRequestCount--
     }
   }
 
@@ -219,8 +224,8 @@ export class IncomingConnection {
     return sent
   }
 
-  #refuse(refusal: Rejection, peer: PeerIdentity | null = null): void {
-    const { reason, code } = refusal
+  #refuse(rejection: Rejection, peer: PeerIdentity | null = null): void {
+    const { reason, code } = rejection
     const details = { remote: this.#connection.remote, ...(peer === null ? {} : { peer }) }
     this.#context.rejections.warn('refused a connection of a broker', reason, details)
     if (peer !== null && code === 'INCONSISTENT_CLUSTER_ID') {
@@ -228,10 +233,10 @@ export class IncomingConnection {
         brokerId: peer.brokerId,
         reason,
         isDialled: false,
-        isOtherFounding: isFoundingRejection(refusal),
+        hasOtherFoundingId: isFoundingRejection(rejection),
       })
     }
-    this.#connection.sendLast({ kind: 'refusal', reason, code }, REFUSED)
+    this.#connection.sendAndClose({ kind: 'refusal', reason, code }, REFUSED)
   }
 
   #onClosed(reason: string): void {

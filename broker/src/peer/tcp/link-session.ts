@@ -19,7 +19,7 @@ export interface SessionListener {
    * Called once when the session closes, even if it was never up.
    * @param unsent messages that were not sent.
    */
-  onDown(refusal: Rejection, unsent: Message<Buffer>[]): void
+  onDown(rejection: Rejection, unsent: Message<Buffer>[]): void
 }
 
 /**
@@ -59,7 +59,7 @@ export class LinkSession {
     const events: DialListener = {
       onReady: () => this.#onReady(),
       onResponse: (frame) => this.#requests.settle(frame.id, frame.kind === 'error' ? frame.error : frame.body),
-      onClosed: (refusal) => this.#end(refusal),
+      onClosed: (rejection) => this.#end(rejection),
     }
     const { limits, stats } = context
     this.#control = new OutgoingConnection(context, { address, channel: 'control', brokerId }, events)
@@ -102,8 +102,8 @@ export class LinkSession {
   request(kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
     if (this.#state !== 'up') return Promise.reject(this.#unavailable('it is not connected'))
     if (this.#requests.count >= this.#context.limits.requestsMax) {
-      const waiting = `${this.#requests.count} requests to ${this.#peerName} are in flight`
-      return Promise.reject(new StratalogError('OVERLOADED', waiting))
+      const text = `${this.#requests.count} requests to ${this.#peerName} are in flight`
+      return Promise.reject(new StratalogError('OVERLOADED', text))
     }
     return this.#requests.begin(this.#peerName, kind, timeoutMs, (id) => {
       if (this.#controlQueue.addFrame({ kind: 'request', id, request: kind, body })) return
@@ -126,13 +126,14 @@ export class LinkSession {
   tick(): void {
     if (this.#state !== 'up') return
     const { bulkTimeoutMs, pingIntervalMs } = this.#context.limits
-    const { expectedMs } = this.#bulk
+    const { expectedTransferMs } = this.#bulk
     if (this.#control.silentTicks === 0) {
-      this.#controlDelayMs = expectedMs < CONTROL_DELAY_MS_MIN ? 0 : Math.min(expectedMs, CONTROL_DELAY_MS_MAX)
+      this.#controlDelayMs =
+        expectedTransferMs < CONTROL_DELAY_MS_MIN ? 0 : Math.min(expectedTransferMs, CONTROL_DELAY_MS_MAX)
     }
     this.#control.tick(Math.ceil((this.#control.pingTimeoutMs + this.#controlDelayMs) / pingIntervalMs))
-    const bulkMs = bulkTimeoutMs + Math.min(BULK_DELAY_MS_MAX, BULK_DELAY_FACTOR * expectedMs)
-    this.#bulk.tick(Math.ceil(bulkMs / pingIntervalMs))
+    const extendedBulkTimeoutMs = bulkTimeoutMs + Math.min(BULK_DELAY_MS_MAX, BULK_DELAY_FACTOR * expectedTransferMs)
+    this.#bulk.tick(Math.ceil(extendedBulkTimeoutMs / pingIntervalMs))
   }
 
   /** Expects the peer to pause for up to `forMs` from now. */
@@ -162,13 +163,13 @@ export class LinkSession {
     }
   }
 
-  #end(refusal: Rejection): void {
+  #end(rejection: Rejection): void {
     if (this.#state === 'down') return
     this.#state = 'down'
-    this.#control.close(refusal.reason)
-    this.#bulk.close(refusal.reason)
-    this.#requests.failAll(() => new ResponseLostError(this.#peerName, refusal, this.#address))
-    this.#listener.onDown(refusal, [...this.#controlQueue.takeUnsent(), ...this.#bulkQueue.takeUnsent()])
+    this.#control.close(rejection.reason)
+    this.#bulk.close(rejection.reason)
+    this.#requests.failAll(() => new ResponseLostError(this.#peerName, rejection, this.#address))
+    this.#listener.onDown(rejection, [...this.#controlQueue.takeUnsent(), ...this.#bulkQueue.takeUnsent()])
   }
 
   #unavailable(reason: string): StratalogError {

@@ -22,7 +22,7 @@ export interface DialListener {
   onReady(peer: PeerIdentity): void
   onResponse(frame: Extract<PeerFrame, { kind: 'answer' | 'error' }>): void
   /** Called once when the connection closes, even if it was never ready. */
-  onClosed(refusal: Rejection): void
+  onClosed(rejection: Rejection): void
 }
 
 export class OutgoingConnection {
@@ -37,14 +37,14 @@ export class OutgoingConnection {
    */
   #certificate: PeerCertificate | null | undefined
   #peer: PeerIdentity | null = null
-  #refusal: Rejection | null = null
-  #receivedBytes = 0
+  #rejection: Rejection | null = null
+  #receivedBytesAtLastTick = 0
   #silentTicks = 0
   /** Whether the ping was skipped in the last interval. */
-  #skippedPing = false
+  #hasSkippedPing = false
   /** Estimates the link rate. A pong acknowledges everything sent before its ping. */
   readonly #linkRate = new LineRate()
-  readonly #pings: UnderWay[] = []
+  readonly #outstandingPings: UnderWay[] = []
   readonly #pingTimeout: AdaptivePingTimeout
   #bytesSincePing = 0
 
@@ -87,7 +87,7 @@ export class OutgoingConnection {
 
   /** How long the peer may leave a ping unanswered, in ms. The caller adds any delay caused by bulk data. */
   get pingTimeoutMs(): number {
-    return this.#pingTimeout.ms
+    return this.#pingTimeout.timeoutMs
   }
 
   /** Expects the peer to pause for up to `forMs` from now. */
@@ -96,7 +96,7 @@ export class OutgoingConnection {
   }
 
   /** Expected time to transfer the data that is sent but not yet acknowledged, ms. */
-  get expectedMs(): number {
+  get expectedTransferMs(): number {
     return this.#linkRate.expectedMs
   }
 
@@ -117,16 +117,16 @@ export class OutgoingConnection {
   tick(ticksMax: number): void {
     if (this.#closeIfRevoked()) return
     const { receivedBytes } = this.#connection
-    const isAwaitingPong = this.#pings.length > 0
-    if (receivedBytes !== this.#receivedBytes) this.#silentTicks = 0
+    const isAwaitingPong = this.#outstandingPings.length > 0
+    if (receivedBytes !== this.#receivedBytesAtLastTick) this.#silentTicks = 0
     else if (isAwaitingPong) this.#silentTicks++
-    this.#receivedBytes = receivedBytes
+    this.#receivedBytesAtLastTick = receivedBytes
     if (this.#silentTicks >= ticksMax) {
       this.close(`it was silent for ${this.#silentTicks * this.#context.limits.pingIntervalMs} ms`)
       return
     }
-    this.#skippedPing = !this.#skippedPing && !isAwaitingPong && this.#bytesSincePing === 0
-    if (!this.#skippedPing) this.#ping()
+    this.#hasSkippedPing = !this.#hasSkippedPing && !isAwaitingPong && this.#bytesSincePing === 0
+    if (!this.#hasSkippedPing) this.#ping()
   }
 
   close(reason: string): void {
@@ -134,13 +134,13 @@ export class OutgoingConnection {
   }
 
   #ping(): void {
-    this.#pings.push(this.#linkRate.sent(this.#bytesSincePing, this.#context.clock.monotonicMs()))
+    this.#outstandingPings.push(this.#linkRate.sent(this.#bytesSincePing, this.#context.clock.monotonicMs()))
     this.#bytesSincePing = 0
     this.#connection.sendFrame({ kind: 'ping' })
   }
 
   #onPong(): void {
-    const ping = this.#pings.shift()
+    const ping = this.#outstandingPings.shift()
     if (ping === undefined) return
     const nowMs = this.#context.clock.monotonicMs()
     this.#linkRate.delivered(ping, nowMs)
@@ -180,10 +180,10 @@ export class OutgoingConnection {
       return
     }
     const refusal = rejectionOf(hello, {
-      own: identity(),
+      local: identity(),
       brokerId: this.#peer?.brokerId ?? this.#target.brokerId,
       certificate,
-      refusal: (peer) =>
+      extraCheck: (peer) =>
         this.#target.brokerId === null ? listener.rejectionOf(peer) : rejectionOfDialled(listener, peer),
     })
     const isFirst = this.#peer === null
@@ -191,17 +191,17 @@ export class OutgoingConnection {
     else this.#peer = hello.identity
     if (refusal !== null || !isFirst) return
     this.#cancelTimeout()
-    this.#connection.trust(hello.versions)
+    this.#connection.completeHandshake(hello.versions)
     this.#listener.onReady(hello.identity)
   }
 
-  #refuse(refusal: Rejection): void {
-    this.#refusal = refusal
-    this.#connection.destroy(refusal.reason)
+  #refuse(rejection: Rejection): void {
+    this.#rejection = rejection
+    this.#connection.destroy(rejection.reason)
   }
 
   #onClosed(reason: string): void {
     this.#cancelTimeout()
-    this.#listener.onClosed(this.#refusal ?? { reason, code: 'BROKER_NOT_AVAILABLE' })
+    this.#listener.onClosed(this.#rejection ?? { reason, code: 'BROKER_NOT_AVAILABLE' })
   }
 }

@@ -3,7 +3,7 @@
  * duration in ms, as a big-endian uint32.
  */
 
-export const PAUSE = 'pause'
+export const PAUSE_ANNOUNCEMENT = 'pause'
 export const PAUSE_BYTES = 4
 
 export function encodePause(forMs: number): Buffer {

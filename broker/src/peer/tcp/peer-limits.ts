@@ -32,6 +32,7 @@ export interface PeerLimits {
   readonly bulkTimeoutMs: number
   /** Timeout from the first packet to the end of the handshake. */
   readonly handshakeTimeoutMs: number
+  /** The first and the longest delay of the reconnect backoff. */
   readonly reconnectMinMs: number
   readonly reconnectMaxMs: number
 }

@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Message } from 'raft-ts'
 import { isFoundingRejection, type Rejection } from '../handshake.ts'
-import { addressesOf, isReachable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer-network.ts'
+import { addressesOf, isDialable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer-network.ts'
 import { LinkSession } from './link-session.ts'
 import type { PeerContext } from './peer-context.ts'
 
@@ -27,7 +27,7 @@ export class PeerLink {
   #announcedAddress: PeerAddress | null = null
   #address: PeerAddress
   #session: LinkSession | null = null
-  #failures = 0
+  #failureCount = 0
   #cancelRetry: (() => void) | null = null
   #isClosed = false
 
@@ -50,7 +50,7 @@ export class PeerLink {
     const addresses = addressesOf(route)
     if (this.#isClosed || isDeepStrictEqual(addresses, this.#addresses)) return
     this.#addresses = addresses
-    this.#failures = 0
+    this.#failureCount = 0
     if (this.#isListed(this.#address)) return
     if (this.#session === null) {
       this.#address = addresses[0]!
@@ -68,7 +68,7 @@ export class PeerLink {
    * @param address the address in its hello.
    */
   onPeerSeen(address: PeerAddress | null): void {
-    if (address !== null && isReachable(address)) {
+    if (address !== null && isDialable(address)) {
       this.#announcedAddress = address
       if (this.#session === null) this.#address = address
     }
@@ -92,21 +92,21 @@ export class PeerLink {
     this.#session = new LinkSession(this.#context, this.brokerId, this.#address, {
       onUp: (peer) => {
         wasUp = true
-        this.#failures = 0
+        this.#failureCount = 0
         this.#context.rejections.clear()
         const protocolVersion = this.#session?.protocolVersion
         const details = { peerId: peer.brokerId, ...this.#address, release: peer.version, protocolVersion }
         this.#context.logger.info(details, 'connected with a broker')
         this.#listener.onUp(peer)
       },
-      onDown: (refusal, unsent) => this.#onDown(refusal, unsent, wasUp),
+      onDown: (rejection, unsent) => this.#onDown(rejection, unsent, wasUp),
     })
   }
 
-  #onDown(refusal: Rejection, unsent: Message<Buffer>[], wasUp: boolean): void {
+  #onDown(rejection: Rejection, unsent: Message<Buffer>[], wasUp: boolean): void {
     this.#session = null
     if (!this.#isClosed) {
-      this.#report(refusal, wasUp)
+      this.#report(rejection, wasUp)
       if (!wasUp || !this.#isListed(this.#address)) this.#address = this.#nextAddress()
       this.#retryLater()
     }
@@ -114,11 +114,16 @@ export class PeerLink {
     if (wasUp) this.#listener.onDown()
   }
 
-  #report(refusal: Rejection, wasUp: boolean): void {
-    const { reason, code } = refusal
+  #report(rejection: Rejection, wasUp: boolean): void {
+    const { reason, code } = rejection
     if (code === 'INCONSISTENT_CLUSTER_ID') {
-      const isOtherFounding = isFoundingRejection(refusal)
-      this.#context.listener.onForeignPeer?.({ brokerId: this.brokerId, reason, isDialled: true, isOtherFounding })
+      const isOtherFounding = isFoundingRejection(rejection)
+      this.#context.listener.onForeignPeer?.({
+        brokerId: this.brokerId,
+        reason,
+        isDialled: true,
+        hasOtherFoundingId: isOtherFounding,
+      })
     }
     if (code === 'BROKER_DECOMMISSIONED') this.#context.listener.onDecommissioned?.(this.brokerId)
     const details = { peerId: this.brokerId, ...this.#address }
@@ -153,9 +158,9 @@ export class PeerLink {
    */
   #retryLater(): void {
     const { limits, clock, random } = this.#context
-    const rounds = Math.min(Math.floor(this.#failures / this.#candidates().length), 30)
-    const pauseMs = Math.min(limits.reconnectMaxMs, limits.reconnectMinMs * 2 ** rounds)
-    this.#failures++
-    this.#cancelRetry = clock.schedule(pauseMs * (0.5 + random() / 2), () => this.#connect())
+    const rounds = Math.min(Math.floor(this.#failureCount / this.#candidates().length), 30)
+    const backoffMs = Math.min(limits.reconnectMaxMs, limits.reconnectMinMs * 2 ** rounds)
+    this.#failureCount++
+    this.#cancelRetry = clock.schedule(backoffMs * (0.5 + random() / 2), () => this.#connect())
   }
 }

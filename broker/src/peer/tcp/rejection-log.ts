@@ -20,12 +20,12 @@ export class RejectionLog {
    *
    * @param details logged, but not used to distinguish events.
    */
-  warn(what: string, reason: string, details: Readonly<Record<string, unknown>>): void {
-    const key = `${what}: ${reason}`
+  warn(message: string, reason: string, details: Readonly<Record<string, unknown>>): void {
+    const key = `${message}: ${reason}`
     if (this.#counts.size >= REASONS_MAX && !this.#counts.has(key)) this.#counts.clear()
     const count = (this.#counts.get(key) ?? 0) + 1
     this.#counts.set(key, count)
-    if (Number.isInteger(Math.log2(count))) this.#logger.warn({ ...details, reason, count }, what)
+    if (Number.isInteger(Math.log2(count))) this.#logger.warn({ ...details, reason, count }, message)
   }
 
   /** Resets the counts, so that the next occurrence of each reason is logged. */

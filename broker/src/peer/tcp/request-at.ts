@@ -38,11 +38,11 @@ export function requestAt(
           else if (peer !== null) resolve({ body: frame.body, peer })
           connection.close('response received')
         },
-        onClosed: (refusal) => {
+        onClosed: (rejection) => {
           cancelTimeout()
           cancelPings()
           // No effect once the response has arrived.
-          reject(error ?? unreachable(peerName, refusal, address))
+          reject(error ?? unreachable(peerName, rejection, address))
         },
       },
     )

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net'
 import type { PeerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress } from '../peer-network.ts'
 
-export interface AcceptedSockets {
+export interface AcceptedSocketListener {
   /**
    * Frames may be read and written from now on.
    * @param certificate null without TLS.
@@ -18,12 +18,14 @@ export interface AcceptedSockets {
 
 export interface SocketFactory {
   /**
+   * Creates the handler for incoming sockets.
    * @param timeoutMs the timeout of each step that makes a socket ready, such as the TLS handshake.
    * @returns a function to call with each accepted socket. The socket must have an error listener, and nothing may have
    *   been read from it.
    */
-  acceptor(listener: AcceptedSockets, timeoutMs: number): (socket: Socket) => void
+  acceptor(listener: AcceptedSocketListener, timeoutMs: number): (socket: Socket) => void
   /**
+   * Opens a socket to a peer.
    * @param brokerId the broker expected at the address; null for any.
    * @param onReady called once, when frames may be written. A failure is reported by the socket's `error` event.
    */

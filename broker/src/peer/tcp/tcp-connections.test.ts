@@ -17,7 +17,7 @@ import { RecordingPeerListener } from '../../testing/network/recording-peer-list
 import { appendMessage, groupOf, heartbeat } from '../../testing/raft-messages.ts'
 import { encodeFrame } from '../frame-codec.ts'
 import type { ForeignPeer } from '../peer-network.ts'
-import { encodePause, PAUSE } from './pause-announcement.ts'
+import { encodePause, PAUSE_ANNOUNCEMENT } from './pause-announcement.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { TcpPeers } from './tcp-peers.ts'
 
@@ -356,7 +356,7 @@ test('an announced pause extends the timeout of a peer', async (t) => {
   const own = await RawPeer.dial(subject.peers.address)
   own.send(rawHello(rawIdentity(2), 'control'))
   await own.waitForFrame('hello')
-  own.send({ kind: 'announcement', announcement: PAUSE, body: encodePause(pauseMs) })
+  own.send({ kind: 'announcement', announcement: PAUSE_ANNOUNCEMENT, body: encodePause(pauseMs) })
   own.send({ kind: 'ping' })
   await own.waitForFrame('pong')
   isSilent = true

@@ -21,7 +21,12 @@ function tlsSockets(identity: () => PeerIdentity): SocketFactory {
   const hosts = CLUSTERS.map((clusterId) => peerName(brokerId, clusterId))
   const { certificate: cert, key } = issueBrokerCertificate(authority, { brokerId, clusterId: 'c', hosts })
   const credentials = { current: { cert, key, ca: authority.certificate }, onChange: () => () => undefined }
-  return new TlsSockets({ mode: 'required', isShared: false, credentials, clusterId: () => identity().clusterId })
+  return new TlsSockets({
+    mode: 'required',
+    isCertificateShared: false,
+    credentials,
+    clusterId: () => identity().clusterId,
+  })
 }
 
 function suite(name: string, sockets?: (identity: () => PeerIdentity) => SocketFactory): void {

@@ -20,7 +20,7 @@ import type { PeerAddress, PeerIdentity, PeerListener, PeerNetwork, PeerResponse
 import { PeerStats } from '../peer-stats.ts'
 import { Acceptor } from './acceptor.ts'
 import { STOPPING } from './incoming-connection.ts'
-import { encodePause, PAUSE } from './pause-announcement.ts'
+import { encodePause, PAUSE_ANNOUNCEMENT } from './pause-announcement.ts'
 import type { PeerContext } from './peer-context.ts'
 import { PEER_LIMITS, type PeerLimits } from './peer-limits.ts'
 import { PeerLink } from './peer-link.ts'
@@ -51,11 +51,11 @@ export class TcpPeers implements PeerNetwork {
   readonly #baseContext: BaseContext
   readonly #acceptor: Acceptor
   readonly #links = new Map<number, PeerLink>()
-  readonly #aborts = new Set<() => void>()
+  readonly #requestAborters = new Set<() => void>()
   #routes: ReadonlyMap<number, PeerRoute> = new Map()
   #context: PeerContext | null = null
   #unsent: Message<Buffer>[] = []
-  #flush: NodeJS.Immediate | null = null
+  #scheduledFlush: NodeJS.Immediate | null = null
   #cancelTicks: (() => void) | null = null
   #isClosed = false
 
@@ -81,7 +81,7 @@ export class TcpPeers implements PeerNetwork {
     const context = { ...this.#baseContext, listener, advertised }
     this.#context = context
     this.#acceptor.begin(context, {
-      dialledAs: (brokerId) => this.#links.get(brokerId)?.session?.peer ?? null,
+      outgoingPeerOf: (brokerId) => this.#links.get(brokerId)?.session?.peer ?? null,
       onPeerSeen: (brokerId, address) => this.#links.get(brokerId)?.onPeerSeen(address),
       onPause: (brokerId, forMs) => this.#links.get(brokerId)?.session?.expectPause(forMs),
     })
@@ -120,7 +120,7 @@ export class TcpPeers implements PeerNetwork {
     if (session === null) {
       return Promise.reject(new StratalogError('BROKER_NOT_AVAILABLE', `broker ${brokerId} is not connected`))
     }
-    const problem = this.#bodyProblem(kind, body)
+    const problem = this.#checkBodySize(kind, body)
     if (problem !== null) return Promise.reject(problem)
     const response = session.request(kind, body, timeoutMs)
     this.#flushLater()
@@ -131,14 +131,14 @@ export class TcpPeers implements PeerNetwork {
     const context = this.#context
     invariant(context !== null, 'the peer network has begun')
     if (this.#isClosed) return Promise.reject(new StratalogError('SHUTTING_DOWN'))
-    const problem = this.#bodyProblem(kind, body)
+    const problem = this.#checkBodySize(kind, body)
     if (problem !== null) return Promise.reject(problem)
-    let forget = (): void => undefined
+    let unregisterAbort = (): void => undefined
     const response = requestAt(context, address, kind, body, timeoutMs, (abort) => {
-      this.#aborts.add(abort)
-      forget = () => this.#aborts.delete(abort)
+      this.#requestAborters.add(abort)
+      unregisterAbort = () => this.#requestAborters.delete(abort)
     })
-    return response.finally(() => forget())
+    return response.finally(() => unregisterAbort())
   }
 
   broadcast(kind: string, body: Buffer, to?: number): void {
@@ -158,7 +158,7 @@ export class TcpPeers implements PeerNetwork {
 
   announcePause(forMs: number): void {
     if (this.#isClosed) return
-    this.broadcast(PAUSE, encodePause(forMs))
+    this.broadcast(PAUSE_ANNOUNCEMENT, encodePause(forMs))
     this.#flushNow()
   }
 
@@ -167,10 +167,10 @@ export class TcpPeers implements PeerNetwork {
     if (this.#isClosed) return
     this.#isClosed = true
     this.#cancelTicks?.()
-    if (this.#flush !== null) clearImmediate(this.#flush)
+    if (this.#scheduledFlush !== null) clearImmediate(this.#scheduledFlush)
     for (const link of this.#links.values()) link.close(STOPPING)
     this.#links.clear()
-    for (const abort of this.#aborts) abort()
+    for (const abort of this.#requestAborters) abort()
     await this.#acceptor.close()
   }
 
@@ -198,7 +198,7 @@ export class TcpPeers implements PeerNetwork {
   #drop(link: PeerLink, reason: string): void {
     this.#links.delete(link.brokerId)
     queueMicrotask(() => link.close(reason))
-    this.#acceptor.drop(link.brokerId, reason)
+    this.#acceptor.closeConnectionsFrom(link.brokerId, reason)
   }
 
   #tick(): void {
@@ -208,12 +208,12 @@ export class TcpPeers implements PeerNetwork {
 
   /** Schedules a flush after all I/O callbacks of this event loop turn, including those of other sockets. */
   #flushLater(): void {
-    this.#flush ??= setImmediate(() => this.#flushNow())
+    this.#scheduledFlush ??= setImmediate(() => this.#flushNow())
   }
 
   #flushNow(): void {
-    if (this.#flush !== null) clearImmediate(this.#flush)
-    this.#flush = null
+    if (this.#scheduledFlush !== null) clearImmediate(this.#scheduledFlush)
+    this.#scheduledFlush = null
     for (const link of this.#links.values()) link.session?.flush()
     const unsent = this.#unsent
     this.#unsent = []
@@ -221,7 +221,7 @@ export class TcpPeers implements PeerNetwork {
     for (const message of unsent) this.#context?.listener.onSendFailed(message)
   }
 
-  #bodyProblem(kind: string, body: Buffer): StratalogError | null {
+  #checkBodySize(kind: string, body: Buffer): StratalogError | null {
     const { bodyBytesMax } = this.#baseContext.limits
     if (body.length <= bodyBytesMax) return null
     const text = `the body of ${kind} is ${body.length} bytes; the limit is ${bodyBytesMax}`

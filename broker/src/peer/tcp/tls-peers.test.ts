@@ -76,7 +76,7 @@ interface Subject {
   readonly reasons: string[]
 }
 
-interface SubjectOptions extends Partial<Pick<TlsSocketsOptions, 'isShared'>> {
+interface SubjectOptions extends Partial<Pick<TlsSocketsOptions, 'isCertificateShared'>> {
   readonly mode?: TlsSocketsOptions['mode'] | 'off'
   readonly certificate?: KeyedCertificate
   readonly identity?: Partial<PeerIdentity>
@@ -84,7 +84,7 @@ interface SubjectOptions extends Partial<Pick<TlsSocketsOptions, 'isShared'>> {
 }
 
 async function start(t: TestContext, brokerId: number, options: SubjectOptions = {}): Promise<Subject> {
-  const { mode = 'required', isShared = false, limits = {} } = options
+  const { mode = 'required', isCertificateShared = false, limits = {} } = options
   const credentials = new Credentials(options.certificate ?? ofBroker(brokerId))
   const reasons: string[] = []
   const logger = pino(
@@ -93,7 +93,7 @@ async function start(t: TestContext, brokerId: number, options: SubjectOptions =
   )
   const identity = () => rawIdentity(brokerId, { clusterId: CLUSTER, ...options.identity })
   const clusterId = () => identity().clusterId
-  const sockets = mode === 'off' ? PLAIN_SOCKETS : new TlsSockets({ mode, isShared, credentials, clusterId })
+  const sockets = mode === 'off' ? PLAIN_SOCKETS : new TlsSockets({ mode, isCertificateShared, credentials, clusterId })
   const address = { host: '127.0.0.1', port: 0 }
   const peers = await TcpPeers.start({ ...address, identity, logger, random: random.fraction, sockets, limits })
   const listener = new RecordingPeerListener()
@@ -231,7 +231,7 @@ test('removing a CA closes the connections with its brokers', async (t) => {
 
 test('one certificate for all brokers works only where that is set', async (t) => {
   const certificate = ofOther('all', ['*.c.stratalog'])
-  const options = { certificate, isShared: true }
+  const options = { certificate, isCertificateShared: true }
   const [one, two] = [await start(t, 1, options), await start(t, 2, options)]
   connectAll(one, two)
   await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')

@@ -23,7 +23,7 @@ import { encodeFrame } from '../frame-codec.ts'
 import { identifiesAnyBroker, type PeerCertificate, peerCertificate } from '../peer-certificate.ts'
 import type { PeerAddress } from '../peer-network.ts'
 import { TLS_HANDSHAKE } from './frame-reader.ts'
-import { type AcceptedSockets, PLAIN_SOCKETS, type SocketFactory } from './socket-factory.ts'
+import { type AcceptedSocketListener, PLAIN_SOCKETS, type SocketFactory } from './socket-factory.ts'
 
 /** Certificate, key and CA in PEM. They can be replaced at any time. */
 export interface PeerCredentials {
@@ -36,7 +36,7 @@ export interface TlsSocketsOptions {
   /** `accept`: accepts TLS and plaintext, dials plaintext; `dial`: accepts both, dials TLS; `required`: TLS only. */
   readonly mode: 'accept' | 'dial' | 'required'
   /** Whether one certificate may serve all brokers of the cluster. */
-  readonly isShared: boolean
+  readonly isCertificateShared: boolean
   readonly credentials: PeerCredentials
   /** The revoked certificates. By default none is revoked. */
   readonly revoked?: Pick<RevokedCertificates, 'has'>
@@ -56,11 +56,11 @@ export class TlsSockets implements SocketFactory {
     this.#trusted = new TrustedSockets(options.credentials.current.ca)
     options.credentials.onChange(() => {
       this.#context = createSecureContext(this.#contextOptions())
-      this.#trusted.trust(options.credentials.current.ca)
+      this.#trusted.setAuthorities(options.credentials.current.ca)
     })
   }
 
-  acceptor(listener: AcceptedSockets, timeoutMs: number): (socket: Socket) => void {
+  acceptor(listener: AcceptedSocketListener, timeoutMs: number): (socket: Socket) => void {
     const { mode, credentials } = this.#options
     // This server never listens. It is passed the sockets that begin with a TLS handshake.
     const server = createServer({
@@ -103,9 +103,9 @@ export class TlsSockets implements SocketFactory {
 
   /** The address to connect to, and the certificate expected there. */
   #target({ host, port }: PeerAddress, brokerId: number | null): ConnectionOptions {
-    const { isShared } = this.#options
+    const { isCertificateShared } = this.#options
     const clusterId = this.#options.clusterId()
-    if (brokerId !== null && clusterId !== null && !isShared) {
+    if (brokerId !== null && clusterId !== null && !isCertificateShared) {
       return { host, port, servername: peerName(brokerId, clusterId) }
     }
     // Accept any broker's certificate here. The broker id in the peer's hello is checked against it later.
@@ -117,7 +117,7 @@ export class TlsSockets implements SocketFactory {
   }
 
   /** Checks the certificate of an accepted socket after the TLS handshake, before any frame is read. */
-  #onSecure(socket: TLSSocket, listener: AcceptedSockets): void {
+  #onSecure(socket: TLSSocket, listener: AcceptedSocketListener): void {
     socket.on('error', () => socket.destroy())
     const certificate = socket.getPeerX509Certificate()
     // In a resumed session, `authorized` may be true without a certificate.
@@ -127,10 +127,10 @@ export class TlsSockets implements SocketFactory {
     } else listener.onReady(socket, this.#accept(socket, certificate))
   }
 
-  /** @param certificate has been verified. */
+  /** Registers a socket whose certificate has been verified, and returns the identity in that certificate. */
   #accept(socket: TLSSocket, certificate: X509Certificate): PeerCertificate {
     this.#trusted.add(socket, certificate)
-    return peerCertificate(certificate, this.#options.isShared, this.#options.revoked)
+    return peerCertificate(certificate, this.#options.isCertificateShared, this.#options.revoked)
   }
 
   #contextOptions(): SecureContextOptions {
@@ -155,7 +155,7 @@ function onFirstByte(socket: Socket, listener: (first: number | undefined) => vo
   socket.on('readable', peek)
 }
 
-function refuse(socket: Socket, reason: string, listener: AcceptedSockets): void {
+function refuse(socket: Socket, reason: string, listener: AcceptedSocketListener): void {
   listener.onRefused(socket, reason)
   socket.end(encodeFrame({ kind: 'refusal', reason, code: 'BROKER_NOT_AVAILABLE' }).head, () => socket.destroy())
 }

@@ -74,9 +74,9 @@ const SIGNATURE_ALGORITHMS: Readonly<Record<string, Buffer>> = {
   rsa: sequence(objectId('1.2.840.113549.1.1.11'), element(TAG.null)),
 }
 const TRUE = element(TAG.boolean, Buffer.of(0xff))
-/** Bits of KeyUsage: digitalSignature; keyCertSign and cRLSign. */
-const SIGNS_HANDSHAKES = bitString(Buffer.of(0b1000_0000), 7)
-const SIGNS_CERTIFICATES = bitString(Buffer.of(0b0000_0110), 1)
+/** The KeyUsage bits: digitalSignature for a leaf certificate; keyCertSign and cRLSign for a CA. */
+const LEAF_KEY_USAGE = bitString(Buffer.of(0b1000_0000), 7)
+const CA_KEY_USAGE = bitString(Buffer.of(0b0000_0110), 1)
 
 interface Issuer {
   /** The issuer's name in DER. */
@@ -92,7 +92,7 @@ export function createCa(subject: SubjectName, validity: Validity): KeyedCertifi
   const keyId = keyIdOf(publicKey)
   return build(publicKey, privateKey, { name, keyId, key: privateKey }, name, validity, [
     extension(OID.basicConstraints, sequence(TRUE, unsignedInteger(Buffer.of(0))), true),
-    extension(OID.keyUsage, SIGNS_CERTIFICATES, true),
+    extension(OID.keyUsage, CA_KEY_USAGE, true),
   ])
 }
 
@@ -102,7 +102,7 @@ export function issueCertificate(authority: KeyedCertificate, request: Certifica
   const { subject, hosts = [], usages } = request
   const issuer = readIssuer(authority)
   return build(publicKey, privateKey, issuer, encodeName(subject), request, [
-    extension(OID.keyUsage, SIGNS_HANDSHAKES, true),
+    extension(OID.keyUsage, LEAF_KEY_USAGE, true),
     extension(OID.extendedKeyUsage, sequence(...usages.map((usage) => objectId(OID[usage])))),
     extension(OID.authorityKeyId, sequence(implicit(0, issuer.keyId))),
     ...(hosts.length === 0 ? [] : [extension(OID.alternativeNames, sequence(...hosts.map(alternativeName)))]),

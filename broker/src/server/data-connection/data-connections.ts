@@ -32,7 +32,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   readonly pool: BufferPool
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
   /** The streams that wait for a connection, by ticket in hex. */
-  readonly #expected = new Map<string, PendingStream>()
+  readonly #pendingStreams = new Map<string, PendingStream>()
 
   constructor(port: ClientPort, clock: Pick<Clock, 'schedule' | 'monotonicMs'>) {
     this.clock = clock
@@ -47,13 +47,13 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
    */
   expect({ isEncrypted }: ClientConnection, onSocket: (socket: Socket) => void): Buffer {
     const ticket = randomBytes(DATA_TICKET_BYTES)
-    const name = ticket.toString('hex')
-    const cancel = this.clock.schedule(TICKET_TIMEOUT_MS, () => void this.#expected.delete(name))
+    const ticketHex = ticket.toString('hex')
+    const cancel = this.clock.schedule(TICKET_TIMEOUT_MS, () => void this.#pendingStreams.delete(ticketHex))
     const revoke = (): void => {
       cancel()
-      this.#expected.delete(name)
+      this.#pendingStreams.delete(ticketHex)
     }
-    this.#expected.set(name, { mustBeEncrypted: isEncrypted, onSocket, revoke })
+    this.#pendingStreams.set(ticketHex, { mustBeEncrypted: isEncrypted, onSocket, revoke })
     return ticket
   }
 
@@ -65,14 +65,14 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
       if (start === null) return
       socket.off('readable', readTicket)
       cancel()
-      const expected = this.#expected.get(start.toString('hex', DATA_CONNECTION_START.length))
-      if (expected === undefined || (expected.mustBeEncrypted && !connection.isEncrypted)) {
+      const pendingStream = this.#pendingStreams.get(start.toString('hex', DATA_CONNECTION_START.length))
+      if (pendingStream === undefined || (pendingStream.mustBeEncrypted && !connection.isEncrypted)) {
         socket.destroy()
         return
       }
-      expected.revoke()
+      pendingStream.revoke()
       connection.newcomer?.loggedIn()
-      expected.onSocket(socket)
+      pendingStream.onSocket(socket)
     }
     socket.on('readable', readTicket)
     readTicket()
@@ -90,6 +90,6 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   cutOff(): void {}
 
   close(): void {
-    for (const { revoke } of this.#expected.values()) revoke()
+    for (const { revoke } of this.#pendingStreams.values()) revoke()
   }
 }

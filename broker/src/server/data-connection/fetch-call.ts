@@ -65,8 +65,8 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   #carriedBytes = 0
   #responseRecordBytesMax = 0
   #isLinkFast = false
-  #isWanted = false
-  #hasOffered = false
+  #clientWantsDataConnection = false
+  #hasOfferedTicket = false
   #isEnding = false
   #isClosed = false
 
@@ -99,7 +99,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   onMessage(listener: (message: FetchRequest) => void): void {
     this.#call.onMessage((request) => {
       if (request.wantsDataConnection) {
-        this.#isWanted = true
+        this.#clientWantsDataConnection = true
         this.#responseRecordBytesMax = request.recordBytesMax
       }
       listener(request)
@@ -124,7 +124,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
       if (bytes >= BACKLOG_BYTES) this.#isLinkFast = clock.monotonicMs() - startMs < FAST_LINK_MS
       // After an error the socket may still reference the buffers, so they are not returned to the pool.
       if (!error) for (const memory of memories) memory.release()
-      this.#flushed(bytes)
+      this.#onFlushed(bytes)
     })
   }
 
@@ -170,8 +170,8 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   #writeBeforeMove(message: FetchResponse, bytes: number): void {
     this.#carriedBytes += bytes
     const isBacklog = bytes >= BACKLOG_BYTES
-    if (this.#isWanted && !this.#hasOffered && (isBacklog || this.#carriedBytes >= BULK_BYTES)) {
-      this.#offer()
+    if (this.#clientWantsDataConnection && !this.#hasOfferedTicket && (isBacklog || this.#carriedBytes >= BULK_BYTES)) {
+      this.#offerTicket()
       if (isBacklog) this.#hold()
     }
     if (this.#held === null) {
@@ -196,8 +196,8 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     }
   }
 
-  #offer(): void {
-    this.#hasOffered = true
+  #offerTicket(): void {
+    this.#hasOfferedTicket = true
     const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#moveTo(socket))
     this.#call.write({ dataTicket }, CONTROL_MESSAGE_BYTES)
   }
@@ -220,7 +220,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     this.#sendHeld()
   }
 
-  #flushed(bytes: number): void {
+  #onFlushed(bytes: number): void {
     if (this.#isClosed) return
     this.#unflushedBytes -= bytes
     for (const listener of this.#flushListeners) listener(bytes)

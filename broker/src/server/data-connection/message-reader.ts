@@ -10,14 +10,14 @@ export interface MessageSink {
 
 /** @param bytesMax maximum message size. */
 export function messageReader(bytesMax: number, sink: MessageSink): SocketReader {
-  let isLength = true
+  let expectsLength = true
   const parts = new PartReader(DATA_LENGTH_BYTES, (part) => {
-    if (!isLength) {
-      isLength = true
+    if (!expectsLength) {
+      expectsLength = true
       sink.onMessage(part)
       return DATA_LENGTH_BYTES
     }
-    isLength = false
+    expectsLength = false
     const bytes = part.readUInt32BE()
     if (bytes > 0 && bytes <= bytesMax) return bytes
     const text = `a message of ${bytes} bytes on a data connection; limits.message.bytes.max allows 1 to ${bytesMax}`

@@ -33,7 +33,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   #delivering: Buffer | null = null
   #socket: Socket | null = null
   #onHalfClose: () => void = () => {}
-  #hasOffered = false
+  #hasOfferedTicket = false
   #hasMoved = false
   #isPaused = false
   /** Set when no more input is accepted from the data connection. */
@@ -59,9 +59,9 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   onMessage(listener: (message: ProduceRequest) => void): void {
     this.#call.onMessage((request) => {
       if (this.#delivering !== null) adoptBatches(this.#delivering, request)
-      if (request.wantsDataConnection && !this.#hasOffered) this.#offer()
+      if (request.wantsDataConnection && !this.#hasOfferedTicket) this.#offerTicket()
       if (!request.dataMoves || request.batches.length > 0) listener(request)
-      if (request.dataMoves) this.#move()
+      if (request.dataMoves) this.#onDataMoves()
     })
   }
 
@@ -101,8 +101,8 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     this.#call.fail(error)
   }
 
-  #offer(): void {
-    this.#hasOffered = true
+  #offerTicket(): void {
+    this.#hasOfferedTicket = true
     const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#attachSocket(socket))
     this.#call.write({ dataTicket }, CONTROL_MESSAGE_BYTES)
   }
@@ -122,7 +122,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     this.#call.write({ dataReady: true }, CONTROL_MESSAGE_BYTES)
   }
 
-  #move(): void {
+  #onDataMoves(): void {
     if (this.#socket === null || this.#hasMoved) {
       throw new StratalogError('INVALID_REQUEST', 'data_moves must be sent exactly once, after data_ready')
     }

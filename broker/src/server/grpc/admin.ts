@@ -45,8 +45,8 @@ function bindTopicAdmin(server: GrpcServer, topics: TopicApi): void {
     // 0 selects the broker's default.
     const partitionCount = request.partitionCount || null
     const replicationFactor = request.replicationFactor || null
-    const wanted = { name, partitionCount, replicationFactor, configs, validateOnly, commandId }
-    return { topic: topicMessage(await topics.create(context, wanted)) }
+    const newTopic = { name, partitionCount, replicationFactor, configs, validateOnly, commandId }
+    return { topic: topicMessage(await topics.create(context, newTopic)) }
   })
   server.unary(AdminService.addPartitions, async (request, context) => {
     return { topic: topicMessage(await topics.addPartitions(context, request)) }

@@ -15,7 +15,7 @@ import type { RequestLimits } from './request-limits.ts'
 /** Large enough for the 200,000 open jobs of a partition. */
 const GROUP_STATE_LIMITS: RequestLimits = { bytesMax: 8 * 1024 * 1024, fieldCountMax: 1000, depth: 2 }
 
-/** @param messageBytesMax also limits the size of a delayed job. */
+/** @param messageBytesMax the maximum size of a message. It applies to imports of delayed jobs too. */
 export function bindBackup(server: GrpcServer, backup: BackupApi, messageBytesMax: number): void {
   server.unary(BackupService.exportGroups, async (request, context) => {
     const { entries, next, deniedGroups } = await whileAuthorized(

@@ -33,23 +33,25 @@ export function isPublicMethod(path: string): boolean {
 }
 
 export class CallAuthenticator {
-  readonly #logins: LoginApi
+  readonly #loginApi: LoginApi
   readonly #headers: HeaderAuthenticator
 
   constructor(logins: LoginApi, clock: Pick<Clock, 'monotonicMs'>) {
-    this.#logins = logins
+    this.#loginApi = logins
     this.#headers = new HeaderAuthenticator(logins, clock)
   }
 
   /**
    * Authenticates a call, and keeps re-checking its authorization until the caller releases `context.authorization`.
-   * @returns null if it completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or an error if metadata is stale.
+   * @returns null if it completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or an error if this broker's
+   * cluster metadata is stale.
    */
   identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
     if (isPublicMethod(path))
       return this.#reauthenticate(path, context, metadata) ?? this.#authenticateIfPresent(context, metadata)
     const session = this.#admittedSession(path, context, metadata)
-    if (session instanceof Promise) return session.then((known) => this.#admit(context, known, metadata))
+    if (session instanceof Promise)
+      return session.then((resolvedSession) => this.#admit(context, resolvedSession, metadata))
     this.#admit(context, session, metadata)
     return null
   }
@@ -90,8 +92,8 @@ export class CallAuthenticator {
       return
     }
     session.then(
-      (known) => {
-        if (!stream.context.signal.aborted) begin(known)
+      (resolvedSession) => {
+        if (!stream.context.signal.aborted) begin(resolvedSession)
       },
       (error: unknown) => stream.fail(asStratalogError(error)),
     )
@@ -102,7 +104,7 @@ export class CallAuthenticator {
    * @returns null if there is nothing to do.
    */
   #reauthenticate(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
-    const { reauthorizer } = this.#logins
+    const { reauthorizer } = this.#loginApi
     if (metadata.get(REAUTHENTICATE_HEADER).length === 0 || !reauthorizer.hasRenewableCalls(context.connection))
       return null
     return Promise.resolve(this.#admittedSession(path, context, metadata)).then((session) => {
@@ -121,12 +123,12 @@ export class CallAuthenticator {
   }
 
   #admittedSession(path: string, context: CallContext, metadata: Metadata): Session | Promise<Session> {
-    const staleError = this.#logins.staleGate.admit(context, path)
+    const staleError = this.#loginApi.staleGate.admit(context, path)
     return staleError === null ? this.#sessionOf(context, metadata) : Promise.reject(staleError)
   }
 
   #sessionOf(context: CallContext, metadata: Metadata): Session | Promise<Session> {
-    const header = this.#logins.isOff ? undefined : metadata.get(HEADER)[0]
+    const header = this.#loginApi.isOff ? undefined : metadata.get(HEADER)[0]
     return this.#headers.sessionOf(context, header === undefined ? null : String(header))
   }
 
@@ -137,12 +139,15 @@ export class CallAuthenticator {
 
   #watch(context: CallContext, session: Session, metadata: Metadata): CallAuthorization {
     context.principal = session.principal
-    context.authorization = this.#logins.reauthorizer.watch(context, session, renewalKeyOf(session, metadata))
+    context.authorization = this.#loginApi.reauthorizer.watch(context, session, renewalKeyOf(session, metadata))
     return context.authorization
   }
 }
 
-/** Returns null if the session does not expire or its client does not re-authenticate. */
+/**
+ * Returns the key by which a re-authentication finds the calls of this session. Null if the session does not expire or
+ * its client does not re-authenticate.
+ */
 function renewalKeyOf({ principal, mechanism, endsAtMs }: Session, metadata: Metadata): string | null {
   const sessionId = endsAtMs === null ? undefined : metadata.get(SESSION_HEADER)[0]
   return sessionId === undefined ? null : JSON.stringify([sessionId, mechanism, principal.kind, principal.name])
@@ -150,7 +155,7 @@ function renewalKeyOf({ principal, mechanism, endsAtMs }: Session, metadata: Met
 
 function announceLifetime({ remainingMs }: Session, call: IncomingCall): void {
   if (remainingMs === null) return
-  const head = new Metadata()
-  head.set(LIFETIME_HEADER, String(remainingMs))
-  call.sendMetadata(head)
+  const initialMetadata = new Metadata()
+  initialMetadata.set(LIFETIME_HEADER, String(remainingMs))
+  call.sendMetadata(initialMetadata)
 }

@@ -22,7 +22,7 @@ export class CallContext implements RequestContext {
   authorization: CallAuthorization | null = null
   readonly #call: ClientCall
   readonly #onEnd: (listener: () => void) => void
-  #end: AbortController | null = null
+  #abortController: AbortController | null = null
   #clientId: string | null = null
 
   /** @param onEnd calls its listener when the call has ended, immediately if it already has. */
@@ -54,11 +54,11 @@ export class CallContext implements RequestContext {
   }
 
   get signal(): AbortSignal {
-    if (this.#end === null) {
-      const end = new AbortController()
-      this.#end = end
-      this.#onEnd(() => end.abort())
+    if (this.#abortController === null) {
+      const controller = new AbortController()
+      this.#abortController = controller
+      this.#onEnd(() => controller.abort())
     }
-    return this.#end.signal
+    return this.#abortController.signal
   }
 }

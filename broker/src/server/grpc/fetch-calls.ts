@@ -29,15 +29,15 @@ export function bindFetchCalls(server: GrpcServer, fetch: FetchApi, assertServin
   server.unary(FetchService.listOffsets, async ({ queries }, context) => {
     const answers = await fetch.listOffsets(context, queries.map(offsetQueryOf))
     return {
-      answers: answers.map((answer) => ({
-        ...withErrorDetail(context, answer),
-        lastStableOffset: answer.readableEnd ?? null,
+      answers: answers.map((response) => ({
+        ...withErrorDetail(context, response),
+        lastStableOffset: response.readableEnd ?? null,
       })),
     }
   })
   server.unary(FetchService.planSplits, async ({ queries }, context) => {
     const answers = await fetch.planSplits(context, queries.map(splitQueryOf))
-    return { answers: answers.map((answer) => splitResultMessage(context, answer)) }
+    return { answers: answers.map((response) => splitResultMessage(context, response)) }
   })
 }
 
@@ -49,7 +49,7 @@ async function fetchRecords(
   const answers = await fetch.fetchRecords(stream.context, recordRequestOf(request))
   let bytes = 0
   for (const { records } of answers) for (const piece of records) bytes += piece.length
-  const partitions = answers.map((answer) => ({ head: headMessage(answer), records: answer.records }))
+  const partitions = answers.map((response) => ({ head: headMessage(response), records: response.records }))
   stream.write({ partitions }, bytes + HEAD_BYTES * partitions.length)
   stream.end()
 }
@@ -70,15 +70,15 @@ function splitQueryOf(query: stratalog.v1.SplitQuery.$Properties): SplitQuery {
 
 function splitResultMessage(
   context: RequestContext,
-  { splits, ...answer }: SplitResponse,
+  { splits, ...response }: SplitResponse,
 ): stratalog.v1.SplitAnswer.$Properties {
   const messages = splits?.map(({ sizeBytes, ...split }) => ({ ...split, bytes: sizeBytes }))
-  return { ...withErrorDetail(context, answer), ...(messages === undefined ? {} : { splits: messages }) }
+  return { ...withErrorDetail(context, response), ...(messages === undefined ? {} : { splits: messages }) }
 }
 
 function withErrorDetail<Answer extends { readonly error?: StratalogError }>(
   { connection }: RequestContext,
-  { error, ...answer }: Answer,
+  { error, ...response }: Answer,
 ) {
-  return error === undefined ? answer : { ...answer, error: toErrorDetail(errorForClient(connection, error)) }
+  return error === undefined ? response : { ...response, error: toErrorDetail(errorForClient(connection, error)) }
 }

@@ -28,13 +28,13 @@ export class FetchOutbox {
   readonly #call: OutboundStream<stratalog.v1.FetchResponse.$Properties>
   readonly #budget: ByteBudget
   readonly #fetchMemory: FetchMemory
-  /** Reservations in send order. Each is released once `#flushedBytes` reaches its `endBytes`. */
+  /** Reservations in send order. Each is released once `#totalFlushedBytes` reaches its `endBytes`. */
   readonly #reservations: Array<{ readonly reservation: Reservation; readonly endBytes: number }> = []
-  #putBytes = 0
-  #flushedBytes = 0
+  #totalPutBytes = 0
+  #totalFlushedBytes = 0
   readonly #nowMs: () => number
-  #data: FetchData[] = []
-  #dataBytes = 0
+  #buffered: FetchData[] = []
+  #bufferedBytes = 0
   /** The pooled buffers that hold the data. */
   #memories: PooledMemory[] = []
   #outstandingBytes = 0
@@ -52,7 +52,7 @@ export class FetchOutbox {
 
   /** Whether nothing is buffered. */
   get isEmpty(): boolean {
-    return this.#data.length === 0
+    return this.#buffered.length === 0
   }
 
   /** Maximum size of the next read. It exceeds the usual size only if the link and the budgets allow it. */
@@ -63,7 +63,7 @@ export class FetchOutbox {
 
   /** Whether the connection has too many unsent bytes for anything more to be sent. */
   get isFull(): boolean {
-    return this.#outstandingBytes > 0 && this.#budget.isOver
+    return this.#outstandingBytes > 0 && this.#budget.isExhausted
   }
 
   /** Whether nothing more should be read now. Under memory pressure a stream has one read in flight. */
@@ -73,7 +73,7 @@ export class FetchOutbox {
 
   /** Calls `wake` when other streams have released enough budget. This stream's own flushes go to {@link onFlush}. */
   whenBudgetAvailable(wake: () => void): void {
-    if (this.#isWaiting || !this.#budget.isOver) return
+    if (this.#isWaiting || !this.#budget.isExhausted) return
     this.#isWaiting = true
     this.#budget.onHalfFree(() => {
       this.#isWaiting = false
@@ -95,29 +95,29 @@ export class FetchOutbox {
       held?.reservation.release()
       return false
     }
-    this.#data.push(data)
-    this.#putBytes += bytes
+    this.#buffered.push(data)
+    this.#totalPutBytes += bytes
     if (held !== null) {
       const { reservation, pooled } = held
       if (pooled !== null) this.#memories.push(pooled)
       reservation.markSending()
-      this.#reservations.push({ reservation, endBytes: this.#putBytes })
+      this.#reservations.push({ reservation, endBytes: this.#totalPutBytes })
     }
-    this.#dataBytes += bytes
+    this.#bufferedBytes += bytes
     this.reserve(bytes)
-    if (this.#dataBytes < MESSAGE_TARGET_BYTES) return false
+    if (this.#bufferedBytes < MESSAGE_TARGET_BYTES) return false
     this.send()
     return true
   }
 
   /** Sends the buffered responses. */
   send(): void {
-    if (this.#data.length === 0) return
-    const data = this.#data
-    const bytes = this.#dataBytes
+    if (this.#buffered.length === 0) return
+    const data = this.#buffered
+    const bytes = this.#bufferedBytes
     const memories = this.#memories
-    this.#data = []
-    this.#dataBytes = 0
+    this.#buffered = []
+    this.#bufferedBytes = 0
     this.#memories = []
     if (this.#call.unflushedBytes === 0) this.#lastProgressMs = this.#nowMs()
     this.#call.write({ data }, bytes, memories)
@@ -126,8 +126,8 @@ export class FetchOutbox {
   /** Called when bytes were flushed to the network. */
   onFlush(bytes: number): void {
     this.#lastProgressMs = this.#nowMs()
-    this.#flushedBytes += bytes
-    while (this.#reservations.length > 0 && this.#reservations[0]!.endBytes <= this.#flushedBytes) {
+    this.#totalFlushedBytes += bytes
+    while (this.#reservations.length > 0 && this.#reservations[0]!.endBytes <= this.#totalFlushedBytes) {
       this.#reservations.shift()!.reservation.release()
     }
     this.release(bytes)
@@ -152,6 +152,6 @@ export class FetchOutbox {
     this.release(this.#outstandingBytes)
     this.#isClosed = true
     for (const { reservation } of this.#reservations.splice(0)) reservation.release()
-    this.#data = []
+    this.#buffered = []
   }
 }

@@ -41,7 +41,7 @@ test('commits are pushed; control batches move the reader on without data', asyn
     p.highWatermark = 2
   })
   assert.equal((await settle()).at(-1)?.nextOffset, 2)
-  log.control.add(2)
+  log.controlOffsets.add(2)
   log.change((p) => {
     p.highWatermark = 3
   })
@@ -79,7 +79,7 @@ test('a leader that is behind the reader redirects it or makes it wait, and neve
 test('a bounded read ends at its end, by position', async () => {
   const { partition, request, settle, call } = open()
   const log = partition('a', 4)
-  log.control.add(3)
+  log.controlOffsets.add(3)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e6, endOffset: 4 }] })
   const data = await settle()
   assert.equal(data.at(-1)?.endReached, true)
@@ -332,7 +332,7 @@ test('a partition ends when the client may no longer read its topic, and the oth
 })
 
 test('a client over its quota gets its batches at that rate, and its heartbeats in time', async () => {
-  const { partition, request, settle, passTime, session, quotas } = open()
+  const { partition, request, settle, advanceClock, session, quotas } = open()
   quotas.set('consumer_byte_rate', { user: 'ANONYMOUS' }, 1_000)
   partition('a', 1_000)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e6 }] })
@@ -341,7 +341,7 @@ test('a client over its quota gets its batches at that rate, and its heartbeats 
   let bytes = 0
   let messageCount = 0
   for (let second = 0; second < 30; second++) {
-    passTime(1_000)
+    advanceClock(1_000)
     session.tick()
     const data = await settle()
     bytes += bytesOf(data)
@@ -354,7 +354,7 @@ test('a client over its quota gets its batches at that rate, and its heartbeats 
   request({ starts: [{ handle: 2, topic: 'b', offset: 0, creditBytes: 1e6 }] })
   let silentCount = 0
   for (let second = 0; second < 40; second++) {
-    passTime(1_000)
+    advanceClock(1_000)
     session.tick()
     const data = await settle()
     if (data.length > 0 && bytesOf(data) === 0) silentCount++

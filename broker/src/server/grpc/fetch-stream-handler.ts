@@ -48,9 +48,9 @@ interface Handle {
   isEnded: boolean
   lastSentMs: number
   /** Time of the last check whether a follower should serve the partition. */
-  lastSelectedMs: number
+  lastReplicaSelectionMs: number
   /** Set while a read waits for fetch memory. */
-  waiting: Reservation | null
+  waitingReservation: Reservation | null
   readonly stopListening: () => void
 }
 
@@ -72,9 +72,9 @@ export class FetchStreamHandler {
   readonly #ready = new Set<Handle>()
   readonly #readyReplays = new Set<Handle>()
   readonly #outbox: FetchOutbox
-  #readCount = 0
+  #inFlightReadCount = 0
   /** Number of error responses that are being delayed. */
-  #delayedCount = 0
+  #delayedErrorCount = 0
   readonly #wake = (): void => this.#schedule()
   #isTurnScheduled = false
   #hasHalfClosed = false
@@ -117,7 +117,7 @@ export class FetchStreamHandler {
       return
     }
     for (const handle of this.#handles.values()) {
-      if (now - handle.lastSelectedMs >= heartbeatMs && !this.#outbox.isFull && this.#redirect(handle)) continue
+      if (now - handle.lastReplicaSelectionMs >= heartbeatMs && !this.#outbox.isFull && this.#redirect(handle)) continue
       if (now - handle.lastSentMs < heartbeatMs || this.#outbox.isFull) continue
       if (!this.#endIfFaulty(handle)) this.#send(handle, null)
     }
@@ -151,8 +151,8 @@ export class FetchStreamHandler {
       creditBytes,
       isEnded: false,
       lastSentMs: 0,
-      lastSelectedMs: 0,
-      waiting: null,
+      lastReplicaSelectionMs: 0,
+      waitingReservation: null,
       stopListening,
     }
     this.#handles.set(id, handle)
@@ -214,7 +214,7 @@ export class FetchStreamHandler {
     this.#schedule()
   }
 
-  /** Credit and stop messages can race with the end of a handle, so only a handle that never existed is an error. */
+  /** Reports an error only if the handle never existed, because credit and stop messages can race with its end. */
   #rejectUnknown(id: number): void {
     if (this.#usedIds.has(id)) return
     const text = `handle ${id} was never started on this stream`
@@ -226,11 +226,11 @@ export class FetchStreamHandler {
     this.#isTurnScheduled = true
     setImmediate(() => {
       this.#isTurnScheduled = false
-      if (!this.#isClosed) this.#turn()
+      if (!this.#isClosed) this.#runTurn()
     })
   }
 
-  #turn(): void {
+  #runTurn(): void {
     for (const handle of this.#changed) {
       this.#changed.delete(handle)
       if (handle.isEnded || this.#endIfFaulty(handle) || !canRead(handle)) continue
@@ -245,7 +245,7 @@ export class FetchStreamHandler {
 
   #readFrom(ready: Set<Handle>): void {
     for (const handle of ready) {
-      if (this.#readCount >= CONCURRENT_READS_MAX) return
+      if (this.#inFlightReadCount >= CONCURRENT_READS_MAX) return
       if (this.#outbox.mustWait) {
         this.#outbox.whenBudgetAvailable(this.#wake)
         return
@@ -257,11 +257,11 @@ export class FetchStreamHandler {
     }
   }
 
-  /** Never rejects. */
+  /** Reads the handle's next batches, waiting for fetch memory if necessary. Never rejects. */
   async #read(handle: Handle): Promise<void> {
     const reservation = this.#call.context.connection.fetchAccount.open()
     let isHandedOver = false
-    this.#readCount++
+    this.#inFlightReadCount++
     try {
       isHandedOver = await this.#readOnce(handle, reservation)
       while (reservation.isRefused && (await this.#waitForMemory(handle, reservation))) {
@@ -271,7 +271,7 @@ export class FetchStreamHandler {
       if (!handle.isEnded) this.#endWith(handle, error)
     } finally {
       if (!isHandedOver) reservation.release()
-      this.#readCount--
+      this.#inFlightReadCount--
       this.#changed.add(handle)
       this.#schedule()
     }
@@ -306,10 +306,10 @@ export class FetchStreamHandler {
   /** @returns whether the caller must retry the read. */
   async #waitForMemory(handle: Handle, reservation: Reservation): Promise<boolean> {
     if (handle.isEnded) return false
-    handle.waiting = reservation
+    handle.waitingReservation = reservation
     const isAdmitted = await reservation.wait(Number.POSITIVE_INFINITY)
     if (isAdmitted) await handle.reader.whenAllowed()
-    handle.waiting = null
+    handle.waitingReservation = null
     return isAdmitted
   }
 
@@ -327,7 +327,7 @@ export class FetchStreamHandler {
    * @returns whether it has.
    */
   #redirect(handle: Handle): boolean {
-    handle.lastSelectedMs = this.#options.nowMs()
+    handle.lastReplicaSelectionMs = this.#options.nowMs()
     const readReplica = handle.reader.selectReplica()
     if (readReplica === null) return false
     this.#remove(handle)
@@ -348,18 +348,18 @@ export class FetchStreamHandler {
   }
 
   #reportFailed(id: number, error: unknown): void {
-    this.#delayedCount++
-    this.#fetch.reportError(error, (shown) => {
-      this.#delayedCount--
-      const bytes = DATA_OVERHEAD_BYTES + shown.message.length + shown.hint.length
-      this.#put({ handle: id, error: toErrorDetail(errorForClient(this.#call.context.connection, shown)) }, bytes)
+    this.#delayedErrorCount++
+    this.#fetch.reportError(error, (clientError) => {
+      this.#delayedErrorCount--
+      const bytes = DATA_OVERHEAD_BYTES + clientError.message.length + clientError.hint.length
+      this.#put({ handle: id, error: toErrorDetail(errorForClient(this.#call.context.connection, clientError)) }, bytes)
       this.#schedule()
     })
   }
 
   #remove(handle: Handle): void {
     handle.isEnded = true
-    handle.waiting?.release()
+    handle.waitingReservation?.release()
     handle.stopListening()
     this.#handles.delete(handle.id)
     this.#ready.delete(handle)
@@ -380,7 +380,7 @@ export class FetchStreamHandler {
   }
 
   #endIfExhausted(): void {
-    if (this.#readCount + this.#delayedCount > 0 || !this.#outbox.isEmpty) return
+    if (this.#inFlightReadCount + this.#delayedErrorCount > 0 || !this.#outbox.isEmpty) return
     for (const { creditBytes } of this.#handles.values()) if (creditBytes > 0) return
     this.#call.end()
   }
@@ -407,6 +407,6 @@ function positionOf({ id, reader }: Handle): FetchData {
 }
 
 /** Whether a read could return data that may be sent now. */
-function canRead({ isEnded, creditBytes, waiting, reader }: Handle): boolean {
-  return !isEnded && creditBytes > 0 && waiting === null && reader.hasMore
+function canRead({ isEnded, creditBytes, waitingReservation, reader }: Handle): boolean {
+  return !isEnded && creditBytes > 0 && waitingReservation === null && reader.hasMore
 }

@@ -21,8 +21,8 @@ import type { RequestLimits } from './request-limits.ts'
 const GROUP_REQUEST_LIMITS: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 200_000, depth: 2 }
 
 /**
- * The casts are needed because the generated types mark nested fields as optional, although decoded messages have all
- * of them.
+ * Binds the methods of the Groups service. The casts are needed because the generated types mark nested fields as
+ * optional, although decoded messages have all of them.
  */
 export function bindGroups(server: GrpcServer, groups: GroupApi, configs: ConfigApi): void {
   server.unary(GroupsService.findCoordinator, ({ groupId }, context) => groups.findCoordinator(context, groupId))

@@ -107,7 +107,7 @@ export class GrpcProtocol implements ProtocolServer {
 
   admit(): void {
     const { staleGate } = this.#options.services.login
-    const update = (): void => this.#health.setServing(!this.#isDraining && staleGate.refusal === null)
+    const update = (): void => this.#health.setServing(!this.#isDraining && staleGate.stalenessError === null)
     staleGate.onChange(update)
     update()
   }

@@ -34,7 +34,7 @@ import { CallContext } from './call-context.ts'
 import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
 import { GrpcOutboundStream, GrpcStreamCall, type Guard } from './grpc-stream-call.ts'
-import { configureConnections, openStreamWindows } from './http2-options.ts'
+import { configureConnections, enlargeStreamWindows } from './http2-options.ts'
 import { LocalServerCall } from './local-call.ts'
 import { LocalChannel, type LocalMethod, LocalUnaryCall } from './local-channel.ts'
 import { preAuthInterceptor } from './pre-auth-interceptor.ts'
@@ -71,7 +71,7 @@ export class GrpcServer {
   readonly server: Server
   readonly toClientError: ErrorConverter
   readonly #port: ClientPort
-  readonly #logins: CallAuthenticator
+  readonly #authenticator: CallAuthenticator
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #calls: CallMeters
   readonly #messageBytesMax: number
@@ -84,10 +84,12 @@ export class GrpcServer {
     this.#messageBytesMax = limits.messageBytesMax
     this.#clock = clock
     this.#calls = calls ?? new CallMeters()
-    this.#logins = new CallAuthenticator(logins, clock)
+    this.#authenticator = new CallAuthenticator(logins, clock)
     this.toClientError = createErrorConverter(logger, onInvariantBroken)
     const connectionOf = (ends: ConnectionEnds): ClientConnection => port.find(ends)
-    const interceptors = [preAuthInterceptor({ logins: this.#logins, connectionOf, toClientError: this.toClientError })]
+    const interceptors = [
+      preAuthInterceptor({ authenticator: this.#authenticator, connectionOf, toClientError: this.toClientError }),
+    ]
     this.server = new Server({
       ...(logins.isOff ? {} : { interceptors }),
       'grpc.max_receive_message_length': limits.messageBytesMax,
@@ -97,12 +99,12 @@ export class GrpcServer {
       'grpc.keepalive_time_ms': PING_INTERVAL_MS,
       'grpc.keepalive_timeout_ms': NEVER_MS,
     })
-    if (!logins.isRequired) openStreamWindows(this.server)
+    if (!logins.isRequired) enlargeStreamWindows(this.server)
     const injector = this.server.createConnectionInjector(ServerCredentials.createInsecure())
-    const whenAuthenticated = (ends: ConnectionEnds, loggedIn: () => void): void => {
+    const whenAuthenticated = (ends: ConnectionEnds, onAuthenticated: () => void): void => {
       const { newcomer } = port.find(ends)
-      if (newcomer === null) loggedIn()
-      else newcomer.onLogin(loggedIn)
+      if (newcomer === null) onAuthenticated()
+      else newcomer.onLogin(onAuthenticated)
     }
     configureConnections(this.server, logins.isRequired ? whenAuthenticated : null)
     port.serve('grpc', {
@@ -148,12 +150,12 @@ export class GrpcServer {
       const startMs = this.#clock.monotonicMs()
       const context = this.#contextOf(call)
       try {
-        const login = this.#logins.identify(method.path, context, call.metadata)
-        if (login !== null) await login
-        callback(null, await handler(wellFormed<RequestOut>(call.request), context))
+        const authenticating = this.#authenticator.identify(method.path, context, call.metadata)
+        if (authenticating !== null) await authenticating
+        callback(null, await handler(requireWellFormed<RequestOut>(call.request), context))
       } catch (error) {
         const clientError = this.toClientError(error, method.path)
-        meter.failed(clientError.code)
+        meter.recordError(clientError.code)
         callback(statusOf(errorForClient(context.connection, clientError)))
       }
       context.authorization?.release()
@@ -173,9 +175,9 @@ export class GrpcServer {
     const handle = (call: ServerWritableStream<unknown, ResponseIn>) => {
       const guard: Guard = (work) => this.#guarded(stream, path, work)
       const stream = new GrpcOutboundStream<ResponseIn>(call, this.#connectionOf(call), guard, meter)
-      this.#count(stream, meter)
-      this.#logins.begin(path, stream, call, () => {
-        guard(() => handler(wellFormed<RequestOut>(call.request), stream))
+      this.#meterStream(stream, meter)
+      this.#authenticator.begin(path, stream, call, () => {
+        guard(() => handler(requireWellFormed<RequestOut>(call.request), stream))
       })
     }
     this.#register(method, handle, DEFAULT_REQUEST_LIMITS, 'serverStream')
@@ -192,25 +194,25 @@ export class GrpcServer {
   ): void {
     const meter = this.#meterOf(method.path)
     meter.openStreamCount = 0
-    const messages = { decode: nonThrowingDeserializer(method, limits), check: wellFormed<RequestOut> }
+    const messages = { decode: nonThrowingDeserializer(method, limits), check: requireWellFormed<RequestOut> }
     const handle = (duplex: ServerDuplexStream<RequestOut, ResponseIn>) => {
       const guard: Guard = (work) => this.#guarded(call, method.path, work)
       const connection = this.#connectionOf(duplex)
       const call = new GrpcStreamCall<RequestOut, ResponseIn>(duplex, connection, guard, meter, messages)
-      this.#count(call, meter)
-      this.#logins.begin(method.path, call, duplex, () => guard(() => handler(call)))
+      this.#meterStream(call, meter)
+      this.#authenticator.begin(method.path, call, duplex, () => guard(() => handler(call)))
     }
     this.#register(method, handle, limits, 'bidi')
   }
 
   /**
    * Authenticates a stream of a self-registered service, and fails it on revocation.
-   * Errors: those of {@link CallAuthenticator.identify}.
+   * Fails as {@link CallAuthenticator.identify} does.
    */
   async identify(path: string, call: ServerDuplexStream<unknown, unknown>): Promise<void> {
     const context = this.#contextOf(call)
     try {
-      await this.#logins.identify(path, context, call.metadata)
+      await this.#authenticator.identify(path, context, call.metadata)
     } finally {
       const release = (): void => context.authorization?.release()
       if (call.cancelled) release()
@@ -236,7 +238,7 @@ export class GrpcServer {
     return this.#calls.of('grpc', path.slice(path.lastIndexOf('.') + 1))
   }
 
-  #count(stream: OutboundStream<never>, meter: CallMeter): void {
+  #meterStream(stream: OutboundStream<never>, meter: CallMeter): void {
     const startMs = this.#clock.monotonicMs()
     meter.openStreamCount!++
     stream.onClose(() => {
@@ -289,7 +291,7 @@ function notProtobuf(path: string, cause: unknown): StratalogError {
   return new StratalogError('INVALID_REQUEST', `the request of ${path} is not valid protobuf: ${reason}`, { cause })
 }
 
-function wellFormed<Out>(request: unknown): Out {
+function requireWellFormed<Out>(request: unknown): Out {
   if (request instanceof MalformedRequest) throw request.error
   return request as Out
 }

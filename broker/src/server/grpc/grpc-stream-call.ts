@@ -55,7 +55,7 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   write(message: Out, bytes: number): void {
     if (this.isEnding) return
     this.#unflushedBytes += bytes
-    this.#call.write(message, () => this.#flushed(bytes))
+    this.#call.write(message, () => this.#onFlushed(bytes))
   }
 
   onFlush(listener: (bytes: number) => void): void {
@@ -75,11 +75,11 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   fail(error: StratalogError): void {
     if (this.isEnding) return
     this.#isEnding = true
-    this.#meter.failed(error.code)
+    this.#meter.recordError(error.code)
     this.#call.emit('error', statusOf(errorForClient(this.context.connection, error)))
   }
 
-  #flushed(bytes: number): void {
+  #onFlushed(bytes: number): void {
     if (this.#isClosed) return
     this.#unflushedBytes -= bytes
     this.guard(() => {

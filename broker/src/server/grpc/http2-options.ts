@@ -21,7 +21,7 @@ interface ServerInternals {
 }
 
 /** Sets the initial window of every stream. Call it before the server is bound. */
-export function openStreamWindows(server: Server): void {
+export function enlargeStreamWindows(server: Server): void {
   const { commonServerOptions } = internalsOf(server)
   commonServerOptions.settings = { ...commonServerOptions.settings, initialWindowSize: STREAM_WINDOW_BYTES }
 }
@@ -35,7 +35,7 @@ export function openStreamWindows(server: Server): void {
  */
 export function configureConnections(
   server: Server,
-  whenAuthenticated: ((ends: ConnectionEnds, loggedIn: () => void) => void) | null,
+  whenAuthenticated: ((ends: ConnectionEnds, onAuthenticated: () => void) => void) | null,
 ): void {
   const { http2Servers } = internalsOf(server)
   invariant(http2Servers.size > 0, 'the server has no listener yet')

@@ -12,7 +12,7 @@ import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
 import type { ClientConnection } from '../../service/request-context.ts'
 
 /** Serializes a message and returns the other side's deserialized copy. */
-export type Convert = (message: never) => unknown
+export type MessageCopier = (message: never) => unknown
 
 type WriteCallback = (error?: Error) => void
 
@@ -50,10 +50,10 @@ export class LocalServerCall extends CallEnd {
   request: unknown = undefined
   cancelled = false
   readonly #client: LocalClientCall
-  readonly #convert: Convert
+  readonly #convert: MessageCopier
   #status: StatusObject = { code: status.OK, details: '', metadata: new Metadata() }
 
-  constructor(client: LocalClientCall, convert: Convert, metadata: Metadata, connection: ClientConnection) {
+  constructor(client: LocalClientCall, convert: MessageCopier, metadata: Metadata, connection: ClientConnection) {
     super()
     this.#client = client
     this.#convert = convert
@@ -74,7 +74,7 @@ export class LocalServerCall extends CallEnd {
   /** Does nothing, because in-process clients do not read initial metadata. An expired session ends with an error. */
   sendMetadata(): void {}
 
-  arrive(message: unknown, onConsumed: WriteCallback): void {
+  deliver(message: unknown, onConsumed: WriteCallback): void {
     this.receive(message, onConsumed)
   }
 
@@ -88,7 +88,7 @@ export class LocalServerCall extends CallEnd {
 
   override _write(message: never, _: string, onConsumed: WriteCallback): void {
     const converted = this.#convert(message)
-    setImmediate(() => this.#client.arrive(converted, onConsumed))
+    setImmediate(() => this.#client.deliver(converted, onConsumed))
   }
 
   override _final(done: () => void): void {
@@ -101,13 +101,13 @@ export class LocalServerCall extends CallEnd {
 
 /** The client's end; see ClientDuplexStream of grpc-js. */
 export class LocalClientCall extends CallEnd {
-  readonly #convert: Convert
+  readonly #convert: MessageCopier
   #server: LocalServerCall | null = null
   readonly #begin: (first: unknown) => LocalServerCall | null
   #isClosed = false
 
   /** @param begin invokes the handler, after the first message if the method needs one. */
-  constructor(convert: Convert, begin: (first: unknown) => LocalServerCall | null) {
+  constructor(convert: MessageCopier, begin: (first: unknown) => LocalServerCall | null) {
     super()
     this.#convert = convert
     this.#begin = begin
@@ -130,7 +130,7 @@ export class LocalClientCall extends CallEnd {
     if (!this.#isClosed) this.#server ??= this.#begin(undefined)
   }
 
-  arrive(message: unknown, onConsumed: WriteCallback): void {
+  deliver(message: unknown, onConsumed: WriteCallback): void {
     this.receive(message, onConsumed)
   }
 
@@ -147,7 +147,7 @@ export class LocalClientCall extends CallEnd {
     const converted = this.#convert(message)
     setImmediate(() => {
       if (this.#isClosed) onConsumed()
-      else if (this.#server !== null) this.#server.arrive(converted, onConsumed)
+      else if (this.#server !== null) this.#server.deliver(converted, onConsumed)
       else {
         this.#server = this.#begin(converted)
         onConsumed()

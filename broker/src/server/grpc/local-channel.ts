@@ -7,7 +7,7 @@
 import { EventEmitter } from 'node:events'
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
 import type { ClientConnection } from '../../service/request-context.ts'
-import { type Convert, errorOf, LocalClientCall, LocalServerCall } from './local-call.ts'
+import { errorOf, LocalClientCall, LocalServerCall, type MessageCopier } from './local-call.ts'
 
 type Serialize = (message: never) => Buffer
 type Deserialize = (bytes: Buffer) => unknown
@@ -92,7 +92,7 @@ export class LocalChannel {
     if (method === null) return { cancel: () => undefined }
     const { connection, messageBytesMax } = this.#options
     const bytes = copyOf(serialize(request))
-    if (bytes.length > messageBytesMax) abort(status.RESOURCE_EXHAUSTED, tooLarge(bytes.length, messageBytesMax))
+    if (bytes.length > messageBytesMax) abort(status.RESOURCE_EXHAUSTED, tooLargeMessage(bytes.length, messageBytesMax))
     setImmediate(() => {
       if (!this.#calls.has(abort)) return
       call = new LocalUnaryCall(connection, this.#metadataOf(metadata), method.requestDeserialize(bytes))
@@ -107,7 +107,7 @@ export class LocalChannel {
     return { cancel: () => abort(status.CANCELLED, 'cancelled by the client') }
   }
 
-  /** Also serves server-streaming methods, which start with the first message. */
+  /** Opens a streaming call. The handler of a server-streaming method starts when the request message is written. */
   makeBidiStreamRequest(
     path: string,
     serialize: Serialize,
@@ -115,22 +115,23 @@ export class LocalChannel {
     metadata: Metadata,
   ): LocalClientCall {
     const { connection, messageBytesMax } = this.#options
-    const begin = (first: unknown): LocalServerCall | null => {
+    const startHandler = (firstRequest: unknown): LocalServerCall | null => {
       const method = this.#methodOf(path, abort)
       if (method === null) return null
-      const respond: Convert = (message) => deserialize(copyOf(method.responseSerialize(message)))
-      const server = new LocalServerCall(client, respond, this.#metadataOf(metadata), connection)
-      server.request = first
+      const convertResponse: MessageCopier = (message) => deserialize(copyOf(method.responseSerialize(message)))
+      const server = new LocalServerCall(client, convertResponse, this.#metadataOf(metadata), connection)
+      server.request = firstRequest
       method.handle(server as never, undefined as never)
       return server
     }
     const method = this.#options.methods.get(path)
-    const send: Convert = (message) => {
+    const convertRequest: MessageCopier = (message) => {
       const bytes = copyOf(serialize(message))
-      if (bytes.length > messageBytesMax) abort(status.RESOURCE_EXHAUSTED, tooLarge(bytes.length, messageBytesMax))
+      if (bytes.length > messageBytesMax)
+        abort(status.RESOURCE_EXHAUSTED, tooLargeMessage(bytes.length, messageBytesMax))
       return method?.requestDeserialize(bytes)
     }
-    const client = new LocalClientCall(send, begin)
+    const client = new LocalClientCall(convertRequest, startHandler)
     const abort = (code: status, details: string): void => client.abort(code, details)
     this.#calls.add(abort)
     client.once('close', () => this.#calls.delete(abort))
@@ -153,8 +154,8 @@ export class LocalChannel {
     return this.#isClosed ? null : method
   }
 
-  #metadataOf(given: Metadata): Metadata {
-    const metadata = given.clone()
+  #metadataOf(clientMetadata: Metadata): Metadata {
+    const metadata = clientMetadata.clone()
     metadata.set('user-agent', `${this.#options.clientId} grpc-local`)
     return metadata
   }
@@ -198,7 +199,7 @@ function statusOf(code: status, details: string): StatusObject {
   return { code, details, metadata: new Metadata() }
 }
 
-function tooLarge(bytes: number, bytesMax: number): string {
+function tooLargeMessage(bytes: number, bytesMax: number): string {
   return `message of ${bytes} bytes, while limits.message.bytes.max is ${bytesMax}`
 }
 
@@ -206,7 +207,8 @@ function tooLarge(bytes: number, bytesMax: number): string {
  * Copies a serialized message, which can consist of several pieces that share memory with the sender; see
  * GatheredMessage.
  *
- * One extra byte is allocated, because a frame that fills its buffer exactly would have that buffer freed by producers.
+ * One extra byte is allocated, because a producer frees the buffer of a sent frame if the frame fills it exactly (see
+ * `freeFrame`). The extra byte protects this copy from being freed.
  */
 function copyOf(serialized: Pick<Buffer, 'length' | 'copy'>): Buffer {
   const bytes = Buffer.allocUnsafe(serialized.length + 1).subarray(0, serialized.length)

@@ -16,7 +16,7 @@ import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
 
 export interface PreAuthInterceptorOptions {
-  readonly logins: CallAuthenticator
+  readonly authenticator: CallAuthenticator
   readonly connectionOf: (ends: ConnectionEnds) => ClientConnection
   readonly toClientError: (error: unknown, path: string) => StratalogError
 }
@@ -26,12 +26,13 @@ type Call = Parameters<ServerInterceptor>[1]
 const PUBLIC_REQUEST_BYTES_MAX = 4096
 
 export function preAuthInterceptor({
-  logins,
+  authenticator,
   connectionOf,
   toClientError,
 }: PreAuthInterceptorOptions): ServerInterceptor {
   return ({ path, requestStream }, call) => {
     const connection = connectionOf(call.getConnectionInfo())
+    // `newcomer` is non-null while the connection still has to authenticate.
     if (connection.newcomer !== null && isPublicMethod(path)) limitRequests(call, PUBLIC_REQUEST_BYTES_MAX)
     else if (connection.newcomer !== null && !requestStream) {
       const guarded: ServerInterceptingCall = new ServerInterceptingCall(call, {
@@ -46,9 +47,9 @@ export function preAuthInterceptor({
         const reject = (error: unknown): void => {
           guarded.sendStatus(statusOf(errorForClient(connection, toClientError(error, path))))
         }
-        const login = logins.authenticate(path, context, metadata)
-        if (login === null) pass(metadata)
-        else login.then(() => pass(metadata), reject)
+        const authentication = authenticator.authenticate(path, context, metadata)
+        if (authentication === null) pass(metadata)
+        else authentication.then(() => pass(metadata), reject)
       }
       return guarded
     }

@@ -2,8 +2,8 @@
  * Handles one produce stream: batches in, acknowledgements out. Acknowledgements from one event loop turn share a
  * message.
  *
- * The stream is paused while the connection's budget is exhausted, the client is over its quota, or the client does not
- * read its responses.
+ * The stream is paused while the connection's memory budget is exhausted, the client is over its quota, or the client
+ * does not read its responses.
  * Invariant: every batch gets exactly one response, unless the call has ended or the batch succeeded with acks `none`.
  */
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'

@@ -6,7 +6,10 @@ import type { ListedGroup, ListedQueue } from '../../service/queues/queue-list.t
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
-/** These limits are well above those on bindings, so that clients get the binding error, which names the field. */
+/**
+ * Size limits of an AlterQueue request. They are well above the limits on bindings (a group's job filters), so that a
+ * client that exceeds a binding limit gets the more specific error, which names the field.
+ */
 const ALTER_QUEUE_LIMITS: RequestLimits = { bytesMax: 256 * 1024, fieldCountMax: 10_000, depth: 2 }
 
 export function bindQueueControls(server: GrpcServer, { controls, list }: QueueAdminServices): void {

@@ -8,7 +8,7 @@ import { whileAuthorized } from '../../service/request-context.ts'
 import { chargeResponse } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
-import { sizeOf } from './work-outbox.ts'
+import { estimateJobBytes } from './work-outbox.ts'
 import { WorkStreamHandler } from './work-stream-handler.ts'
 
 /** Large enough for the results of thousands of jobs. */
@@ -29,7 +29,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   })
   server.unary(QueuesService.takeJobs, async ({ start, count, waitMs }, context) => {
     const { deliveries } = await queues.take(context, startOf(start), count, waitMs)
-    chargeResponse(context, sizeOf(deliveries))
+    chargeResponse(context, estimateJobBytes(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })
   server.unary(
@@ -54,8 +54,8 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   })
   server.unary(QueuesService.requestJob, async ({ queue, key, value, headers, timeoutMs }, context) => {
     const job = { key: key ?? null, value: value ?? null, headers }
-    const answer = await queues.request(context, { queue, job, timeoutMs })
-    return answer === null ? {} : { value: answer }
+    const response = await queues.request(context, { queue, job, timeoutMs })
+    return response === null ? {} : { value: response }
   })
   server.unary(QueuesService.answerJob, async (request, context) => {
     await queues.jobResponses.answer(context, request.queue, jobResponseOf(request))
@@ -67,7 +67,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
   })
   server.unary(QueuesService.peekJobs, async ({ queue, group, count }, context) => {
     const deliveries = await whileAuthorized(context, queues.peek(context, queue, group, count))
-    chargeResponse(context, sizeOf(deliveries))
+    chargeResponse(context, estimateJobBytes(deliveries))
     return { jobs: deliveries.map(jobMessage) }
   })
   server.unary(QueuesService.purgeQueue, async ({ queue, group }, context) => {

@@ -42,7 +42,7 @@ interface Method {
 export function addReflection(server: GrpcServer, onFailure: (error: unknown) => void): void {
   let loading: Promise<ReadonlyMap<string, Method>> | null = null
   let methods: ReadonlyMap<string, Method> | null = null
-  const method = (path: string): Method => {
+  const loadedMethod = (path: string): Method => {
     const found = methods?.get(path)
     invariant(found !== undefined, () => `nothing is read for ${path} before it is loaded`)
     return found
@@ -52,7 +52,7 @@ export function addReflection(server: GrpcServer, onFailure: (error: unknown) =>
       await server.identify(path, call)
       loading ??= loadMethods()
       methods = await loading
-      method(path).handle(call)
+      loadedMethod(path).handle(call)
     } catch (error) {
       if (isStratalogError(error)) {
         call.emit('error', statusOf(error))
@@ -66,8 +66,8 @@ export function addReflection(server: GrpcServer, onFailure: (error: unknown) =>
     server.server.register<unknown, unknown>(
       path,
       (call: Call) => void handle(path, call),
-      (response) => method(path).definition.responseSerialize(response),
-      (request) => method(path).definition.requestDeserialize(request),
+      (response) => loadedMethod(path).definition.responseSerialize(response),
+      (request) => loadedMethod(path).definition.requestDeserialize(request),
       'bidi',
     )
   }

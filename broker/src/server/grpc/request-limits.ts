@@ -30,11 +30,11 @@ export function checkRequestLimits(path: string, bytes: Uint8Array, limits: Requ
   }
 }
 
-/** Counts the fields between two positions. Stops shortly after `enough`, or at the first malformed field. */
-function countFields(bytes: Uint8Array, start: number, end: number, depth: number, enough: number): number {
+/** Counts the fields between two positions. Stops once the count exceeds `countMax`, or at a malformed field. */
+function countFields(bytes: Uint8Array, start: number, end: number, depth: number, countMax: number): number {
   let count = 0
   let position = start
-  while (position < end && count <= enough) {
+  while (position < end && count <= countMax) {
     const wireType = (bytes[position] ?? 0) & 7
     position = afterVarint(bytes, position)
     count++
@@ -47,7 +47,7 @@ function countFields(bytes: Uint8Array, start: number, end: number, depth: numbe
     } else if (wireType === 2) {
       const payloadStart = afterVarint(bytes, position)
       const payloadEnd = Math.min(payloadStart + readVarint(bytes, position), end)
-      if (depth > 1) count += countFields(bytes, payloadStart, payloadEnd, depth - 1, enough - count)
+      if (depth > 1) count += countFields(bytes, payloadStart, payloadEnd, depth - 1, countMax - count)
       position = payloadEnd
     } else {
       return count

@@ -13,7 +13,10 @@ interface CallLayer {
   readonly stream?: ServerHttp2Stream
 }
 
-/** Must be called after the call has ended. Checks the trailers, which follow the last byte of the message. */
+/**
+ * Whether a successful response was written in full. Checks the trailers, which follow the last byte of the message.
+ * Must be called after the call has ended.
+ */
 export function wasResponseSent(call: object): boolean {
   if (call instanceof LocalUnaryCall) return call.wasResponseSent
   let layer = (call as CallLayer).call

@@ -30,7 +30,7 @@ export function bindSecurity(server: GrpcServer, { acls, users, quotas }: Securi
 function bindUsers(server: GrpcServer, users: UserApi): void {
   server.unary(AdminService.setPassword, async (request, context) => {
     const { validateOnly } = request
-    await users.change(context, [request], passwordChange, { isWhole: true, validateOnly })
+    await users.change(context, [request], passwordChange, { isAllOrNothing: true, validateOnly })
     return {}
   })
   server.unary(AdminService.removeUser, async ({ user, validateOnly }, context) => {
@@ -57,18 +57,18 @@ function bindAcls(server: GrpcServer, acls: AclApi): void {
     const { validateOnly } = request
     const warnings: string[] = []
     const warn = (text: string): void => void warnings.push(text)
-    await acls.create(context, request.acls, newAclOf, { isWhole: true, validateOnly, warn })
+    await acls.create(context, request.acls, newAclOf, { isAllOrNothing: true, validateOnly, warn })
     return { warnings }
   })
   server.unary(AdminService.deleteAcls, async ({ filters, validateOnly }, context) => {
     // Parse all filters first, so that an invalid one fails the call before anything is deleted.
-    const wanted = filters.map(filterOf)
-    if (wanted.some((filter) => Object.values(filter).every((value) => value === null))) {
+    const parsedFilters = filters.map(filterOf)
+    if (parsedFilters.some((filter) => Object.values(filter).every((value) => value === null))) {
       throw invalidField('filters', 'an empty filter would delete every ACL; specify which ACLs to delete')
     }
-    const deleted = await acls.delete(context, wanted, (filter) => filter, { validateOnly })
-    const found = deleted.flatMap((each) => (isStratalogError(each) ? [] : each))
-    return { acls: [...new Set(found)].map(aclMessage) }
+    const deleted = await acls.delete(context, parsedFilters, (filter) => filter, { validateOnly })
+    const deletedAcls = deleted.flatMap((each) => (isStratalogError(each) ? [] : each))
+    return { acls: [...new Set(deletedAcls)].map(aclMessage) }
   })
   server.unary(AdminService.listAcls, async ({ filter }, context) => {
     return { acls: (await acls.list(context, filterOf(filter ?? {}))).map(aclMessage) }
@@ -83,7 +83,7 @@ function bindQuotas(server: GrpcServer, quotas: QuotaApi): void {
       ...unset.map((key) => ({ key, value: null })),
     ]
     const change = { entity: entityOf(entity ?? {}), quotas: changes }
-    await quotas.change(context, [change], (each) => each, { isWhole: true, validateOnly })
+    await quotas.change(context, [change], (each) => each, { isAllOrNothing: true, validateOnly })
     return {}
   })
   server.unary(AdminService.listQuotas, async (_, context) => {

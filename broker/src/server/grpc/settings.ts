@@ -11,14 +11,14 @@ const SOURCES: Readonly<Record<SettingSource, stratalog.v1.BrokerConfigSource>> 
   'dynamic-default': BrokerConfigSource.BROKER_CONFIG_SOURCE_ALL_BROKERS,
   broker: BrokerConfigSource.BROKER_CONFIG_SOURCE_START,
   default: BrokerConfigSource.BROKER_CONFIG_SOURCE_DEFAULT,
-  // Does not occur for broker settings.
+  // The next two sources do not occur for broker settings.
   topic: BrokerConfigSource.BROKER_CONFIG_SOURCE_UNSPECIFIED,
   group: BrokerConfigSource.BROKER_CONFIG_SOURCE_UNSPECIFIED,
 }
 
 export function bindSettings(server: GrpcServer, configs: ConfigApi): void {
   server.unary(AdminService.describeBrokerConfig, async (request, context) => {
-    const settings = await configs.ownBrokerSettings(context, request.brokerId ?? null)
+    const settings = await configs.nativeBrokerSettings(context, request.brokerId ?? null)
     return {
       entries: settings.map(({ name, value, source, isReadOnly, documentation }) => ({
         key: name,

@@ -24,18 +24,18 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
     return { transactions: [...ids], coordinatorId }
   })
   server.unary(TransactionsService.end, async ({ endings }, context) => {
-    const { ended, coordinatorId } = await transactions.end(context, endings.map(endingOf))
+    const { ended, coordinatorId } = await transactions.end(context, endings.map(endRequestOf))
     return {
       ended: ended.map(({ error, next }) => ({ ...detailOf(context, error), ...(next === null ? {} : { next }) })),
       coordinatorId,
     }
   })
   server.unary(TransactionsService.list, async (_, context) => {
-    const found = await transactions.list(context)
+    const results = await transactions.list(context)
     const nameOf = (topicId: string): string => transactions.topicName(topicId)
     return {
-      transactions: found.flatMap((each) => (isStratalogError(each) ? [] : [listingOf(each, nameOf)])),
-      errors: found.flatMap((each) => {
+      transactions: results.flatMap((each) => (isStratalogError(each) ? [] : [listingOf(each, nameOf)])),
+      errors: results.flatMap((each) => {
         return isStratalogError(each) ? [toErrorDetail(errorForClient(context.connection, each))] : []
       }),
     }
@@ -46,7 +46,7 @@ export function bindTransactions(server: GrpcServer, transactions: TransactionAp
   })
 }
 
-function endingOf(message: stratalog.v1.TransactionEnding.$Properties): TransactionEnding {
+function endRequestOf(message: stratalog.v1.TransactionEnding.$Properties): TransactionEnding {
   const { transaction, commit, partitions, groupIds } = message
   return {
     transaction: idOf(transaction),

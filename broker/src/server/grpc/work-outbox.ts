@@ -1,6 +1,6 @@
 /**
- * Combines a worker's outgoing messages from one event loop turn. Sending a message has a fixed cost that equals the
- * cost of dozens of jobs in it.
+ * Combines everything that is sent to a worker in one event loop turn into one message, because the fixed cost of a
+ * message is as high as the cost of dozens of jobs.
  */
 import type { StratalogError, stratalog } from '@stratalog/proto'
 import { type Delivery, type JobResult, jobMessage, refusalMessages } from '../../service/queues/queue-messages.ts'
@@ -16,9 +16,9 @@ const MESSAGE_BYTES_MAX = 512 * 1024
 export class WorkOutbox {
   readonly #call: Pick<OutboundStream<WorkResponse>, 'write'>
   #jobs: stratalog.v1.Job.$Properties[] = []
-  #taken: stratalog.v1.JobsTaken.$Properties[] = []
-  #refusals: stratalog.v1.JobRefusal.$Properties[] = []
-  #aheadCount = 0
+  #takeResponses: stratalog.v1.JobsTaken.$Properties[] = []
+  #rejections: stratalog.v1.JobRefusal.$Properties[] = []
+  #prefetchedCount = 0
   #settledCount = 0
   /** The estimated size of the pending message; 0 when there is nothing to send. */
   #bytes = 0
@@ -28,27 +28,30 @@ export class WorkOutbox {
     this.#call = call
   }
 
-  /** @param isAhead whether the jobs are prefetched, ahead of the worker's current capacity. */
-  addJobs(deliveries: readonly Delivery[], isAhead: boolean): void {
+  /** @param isPrefetched whether the jobs are prefetched, ahead of the worker's current capacity. */
+  addJobs(deliveries: readonly Delivery[], isPrefetched: boolean): void {
     for (const delivery of deliveries) this.#jobs.push(jobMessage(delivery))
-    if (isAhead) this.#aheadCount += deliveries.length
-    this.#add(sizeOf(deliveries))
+    if (isPrefetched) this.#prefetchedCount += deliveries.length
+    this.#addBytesAndScheduleFlush(estimateJobBytes(deliveries))
   }
 
   /** Adds the response to a take, which is a one-time request for jobs. */
   addTaken(id: number, deliveries: readonly Delivery[]): void {
-    this.#taken.push({ id, jobs: deliveries.map(jobMessage) })
-    this.#add(sizeOf(deliveries))
+    this.#takeResponses.push({ id, jobs: deliveries.map(jobMessage) })
+    this.#addBytesAndScheduleFlush(estimateJobBytes(deliveries))
   }
 
-  /** Adds one outcome per result, in the order received; null means settled. */
+  /**
+   * Adds the acknowledgement of job results that the worker reported.
+   * @param errors one entry per result, in the order received: why it was rejected, or null if it was accepted.
+   */
   addSettled(errors: readonly (StratalogError | null)[]): void {
     for (const { index, error } of refusalMessages(errors)) {
-      this.#refusals.push({ index: this.#settledCount + (index ?? 0), ...(error && { error }) })
-      this.#add(OVERHEAD_BYTES)
+      this.#rejections.push({ index: this.#settledCount + (index ?? 0), ...(error && { error }) })
+      this.#addBytesAndScheduleFlush(OVERHEAD_BYTES)
     }
     this.#settledCount += errors.length
-    this.#add(0)
+    this.#addBytesAndScheduleFlush(0)
   }
 
   /**
@@ -56,10 +59,10 @@ export class WorkOutbox {
    * @returns them, so that the caller can release them.
    */
   withdrawJobs(): readonly JobResult['delivery'][] {
-    const jobs = [...this.#jobs, ...this.#taken.flatMap(({ jobs }) => jobs ?? [])]
+    const jobs = [...this.#jobs, ...this.#takeResponses.flatMap(({ jobs }) => jobs ?? [])]
     this.#jobs = []
-    this.#aheadCount = 0
-    this.#taken = []
+    this.#prefetchedCount = 0
+    this.#takeResponses = []
     return jobs.map(({ delivery }) => delivery as JobResult['delivery'])
   }
 
@@ -74,21 +77,21 @@ export class WorkOutbox {
     if (bytes === 0) return
     const message = {
       jobs: this.#jobs,
-      aheadCount: this.#aheadCount,
-      taken: this.#taken,
+      aheadCount: this.#prefetchedCount,
+      taken: this.#takeResponses,
       settledCount: this.#settledCount,
-      refusals: this.#refusals,
+      refusals: this.#rejections,
     }
     this.#jobs = []
-    this.#aheadCount = 0
-    this.#taken = []
-    this.#refusals = []
+    this.#prefetchedCount = 0
+    this.#takeResponses = []
+    this.#rejections = []
     this.#settledCount = 0
     this.#bytes = 0
     this.#call.write(message, bytes)
   }
 
-  #add(bytes: number): void {
+  #addBytesAndScheduleFlush(bytes: number): void {
     this.#bytes += OVERHEAD_BYTES + bytes
     if (this.#bytes >= MESSAGE_BYTES_MAX) this.flush()
     else if (!this.#isFlushScheduled) {
@@ -102,7 +105,7 @@ export class WorkOutbox {
 }
 
 /** The approximate size of these jobs in a message. */
-export function sizeOf(deliveries: readonly Delivery[]): number {
+export function estimateJobBytes(deliveries: readonly Delivery[]): number {
   let bytes = 0
   for (const { content } of deliveries) {
     bytes += OVERHEAD_BYTES + (content.key?.length ?? 0) + (content.value?.length ?? 0)

@@ -21,9 +21,11 @@ export class WorkStreamHandler {
   readonly #toClientError: (error: unknown) => StratalogError
   /** Null until the queue is open. */
   #session: WorkSession | null = null
+  /** Requests received while the queue is being opened; null before and after. */
   #earlyRequests: WorkRequest[] | null = null
+  /** Number of jobs that the worker has requested and not yet received. */
   #creditCount = 0
-  #isRevoked = false
+  #isAccessRevoked = false
   /** Cancel functions of the pending takes (one-time requests for jobs), by id. */
   readonly #takes = new Map<number, () => void>()
   readonly #outbox: WorkOutbox
@@ -46,7 +48,7 @@ export class WorkStreamHandler {
         call.end()
       })
     })
-    call.onClose(() => this.#leave())
+    call.onClose(() => this.#leaveQueue())
     call.context.authorization?.onRevoked(() => this.#onRevoked())
   }
 
@@ -57,11 +59,11 @@ export class WorkStreamHandler {
     else {
       if (!request.start) throw invalidField('start', 'the first message has no `start`: it names the queue')
       this.#earlyRequests = [request]
-      this.#begin(request.start).catch((error: unknown) => this.#fail(this.#toClientError(error)))
+      this.#joinQueue(request.start).catch((error: unknown) => this.#fail(this.#toClientError(error)))
     }
   }
 
-  async #begin(start: stratalog.v1.WorkStart.$Properties): Promise<void> {
+  async #joinQueue(start: stratalog.v1.WorkStart.$Properties): Promise<void> {
     const { queue, group, lockMs, exclusive, existingOnly } = start as stratalog.v1.WorkStart
     const session = await this.#queues.join(
       this.#call.context,
@@ -76,8 +78,8 @@ export class WorkStreamHandler {
     )
     this.#session = session
     // The client may have disconnected or lost its access in the meantime.
-    if (this.#call.context.signal.aborted || this.#isRevoked) {
-      this.#leave()
+    if (this.#call.context.signal.aborted || this.#isAccessRevoked) {
+      this.#leaveQueue()
       return
     }
     const early = this.#earlyRequests ?? []
@@ -99,7 +101,7 @@ export class WorkStreamHandler {
       if (this.#creditCount > CREDIT_MAX) {
         throw invalidField('want', `the worker requested ${this.#creditCount} jobs; the limit is ${CREDIT_MAX}`)
       }
-      queue.want(worker, want, wantAhead)
+      queue.grantCredit(worker, want, wantAhead)
     }
     for (const take of takes) {
       if (this.#takes.size >= CREDIT_MAX)
@@ -149,13 +151,13 @@ export class WorkStreamHandler {
 
   /** Removes the worker without waiting for the call to close, which a client that does not read can delay. */
   #onRevoked(): void {
-    this.#isRevoked = true
-    this.#leave()
+    this.#isAccessRevoked = true
+    this.#leaveQueue()
     this.#outbox.flush()
   }
 
   /** Removes the worker from the queue. Its unsent jobs are released without counting as a delivery attempt. */
-  #leave(): void {
+  #leaveQueue(): void {
     if (this.#session === null) return
     const { queue, worker } = this.#session
     queue.withDeferredDispatch(() => {

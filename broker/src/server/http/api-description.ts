@@ -69,7 +69,7 @@ export class ApiDescription {
 
 export class Operation {
   readonly id: string
-  /** The description file that defines the operation. */
+  /** The part of the API that the operation belongs to, such as `records`. It is the operation's first OpenAPI tag. */
   readonly area: string
   /** Whether the operation requires no authentication. */
   readonly isOpen: boolean
@@ -111,7 +111,8 @@ export class Operation {
    */
   readParameters(path: Readonly<Record<string, string | undefined>>, query: URLSearchParams): Record<string, unknown> {
     const values: Record<string, unknown> = {}
-    for (const [name, text] of Object.entries(path)) values[name] = this.#read(this.#parameters.get(name)!, text ?? '')
+    for (const [name, text] of Object.entries(path))
+      values[name] = this.#parseParameter(this.#parameters.get(name)!, text ?? '')
     for (const [name, text] of query) {
       const parameter = this.#parameters.get(name)
       if (parameter?.in !== 'query') throw this.#unknownParameter(name)
@@ -120,7 +121,7 @@ export class Operation {
         continue
       }
       if (Object.hasOwn(values, name)) throw invalidField(name, `${name} is given twice`)
-      values[name] = this.#read(parameter, text)
+      values[name] = this.#parseParameter(parameter, text)
     }
     for (const { name, required, schema } of this.#parameters.values()) {
       if (Object.hasOwn(values, name)) continue
@@ -132,33 +133,33 @@ export class Operation {
 
   /** Errors: INVALID_REQUEST, which names the field. */
   checkBody(body: unknown): void {
-    const fault = this.#body === null ? null : this.#faultOf(body, this.#body)
-    if (fault === null) return
-    const { field, text } = fault
+    const violation = this.#body === null ? null : this.#findViolation(body, this.#body)
+    if (violation === null) return
+    const { field, text } = violation
     throw invalidField(field, `${field === '' ? 'the body' : field}: ${text}`)
   }
 
-  #read({ name, schema }: Parameter, text: string): unknown {
+  #parseParameter({ name, schema }: Parameter, text: string): unknown {
     const value = typedValue(schema, text)
-    const fault = this.#faultOf(value, schema)
-    if (fault === null) return value
-    throw invalidField(name, `${name} is ${JSON.stringify(text)}: ${fault.text}`)
+    const violation = this.#findViolation(value, schema)
+    if (violation === null) return value
+    throw invalidField(name, `${name} is ${JSON.stringify(text)}: ${violation.text}`)
   }
 
-  #faultOf(value: unknown, schema: Schema): { readonly field: string; readonly text: string } | null {
+  #findViolation(value: unknown, schema: Schema): { readonly field: string; readonly text: string } | null {
     // The last error belongs to the innermost value.
-    const fault = validate(value, schema, '2020-12', this.#schemas, true).errors.at(-1)
-    if (fault === undefined) return null
-    const field = fault.instanceLocation.replace(/^#\/?/, '').replaceAll('/', '.')
+    const violation = validate(value, schema, '2020-12', this.#schemas, true).errors.at(-1)
+    if (violation === undefined) return null
+    const field = violation.instanceLocation.replace(/^#\/?/, '').replaceAll('/', '.')
     // Unknown fields are rejected by a schema that is `false`.
-    return { field, text: fault.keyword === 'false' ? 'there is no such field' : fault.error }
+    return { field, text: violation.keyword === 'false' ? 'there is no such field' : violation.error }
   }
 
   #unknownParameter(name: string): StratalogError {
     const known = [...this.#parameters.values()].filter((each) => each.in === 'query').map((each) => each.name)
-    const near = nearestName(name, known)
-    const others = known.length === 0 ? 'this request has none' : `there are ${known.join(', ')}`
-    const advice = near === null ? others : `did you mean ${near}?`
+    const suggestion = nearestName(name, known)
+    const knownParametersText = known.length === 0 ? 'this request has none' : `there are ${known.join(', ')}`
+    const advice = suggestion === null ? knownParametersText : `did you mean ${suggestion}?`
     return invalidField(name, `there is no parameter ${JSON.stringify(name)}; ${advice}`)
   }
 }

@@ -5,7 +5,7 @@ import { type BrowserRules, isFromBrowser, isKnownHost, isMutationAllowed, isOnT
 const RULES: BrowserRules = {
   hosts: new Set(['a.example']),
   origins: new Set(['https://console.example']),
-  isCertified: () => false,
+  hasCertificateFor: () => false,
 }
 
 test('only host names that an attacker cannot own are accepted', () => {

@@ -16,7 +16,7 @@ export interface BrowserRules {
   /** Additional origins that may make changes, such as `https://console.example`. */
   readonly origins: ReadonlySet<string>
   /** Whether one of the broker's current TLS certificates is valid for a DNS name. */
-  readonly isCertified: (name: string) => boolean
+  readonly hasCertificateFor: (name: string) => boolean
 }
 
 /** The console sends this as `x-requested-with`. */
@@ -38,13 +38,17 @@ export function isFromBrowser({ method, headers }: Pick<IncomingMessage, 'method
 }
 
 /** @returns whether the request addresses the broker by a name that an attacker cannot own. */
-export function isKnownHost(host: string | undefined, { hosts, isCertified }: BrowserRules): boolean {
+export function isKnownHost(host: string | undefined, { hosts, hasCertificateFor }: BrowserRules): boolean {
   const name = hostName(host ?? '')
   // A name without a dot is local, such as a name in a container network.
   if (isIP(name) !== 0 || !name.includes('.') || name.endsWith('.localhost')) return true
-  const relative = name.replace(/\.$/, '')
+  const withoutTrailingDot = name.replace(/\.$/, '')
   // OpenSSL would match a name with a leading dot against all of its subdomains.
-  return hosts.has(name) || hosts.has(relative) || (/^\w[\w.-]*$/.test(relative) && isCertified(relative))
+  return (
+    hosts.has(name) ||
+    hosts.has(withoutTrailingDot) ||
+    (/^\w[\w.-]*$/.test(withoutTrailingDot) && hasCertificateFor(withoutTrailingDot))
+  )
 }
 
 /** @returns whether a mutating request comes from the console, an allowed origin or a non-browser client. */
@@ -67,8 +71,8 @@ export function isMutationAllowed(
  */
 export function isOnThisHost(clientHost: string, { host, origin, ...headers }: IncomingHttpHeaders): boolean {
   if (headers.forwarded !== undefined || headers['x-forwarded-for'] !== undefined) return false
-  const named = [host, origin?.replace(/^https?:\/\//, '')].flatMap((each) => each ?? [])
-  return [clientHost, ...named.map(hostName)].every(isLoopbackHost)
+  const headerHosts = [host, origin?.replace(/^https?:\/\//, '')].flatMap((each) => each ?? [])
+  return [clientHost, ...headerHosts.map(hostName)].every(isLoopbackHost)
 }
 
 /** Strips the port and brackets from `HOST[:PORT]`. */

@@ -22,8 +22,8 @@ export function assertBrowserAllowed(
   // Browsers hide a cross-origin GET response from the page, but not WebSocket messages.
   if (method === 'GET' && call.openWebSocket === null) return
   if (!isMutationAllowed(call.request.headers, browsers)) {
-    const what = method === 'GET' ? 'open WebSockets' : 'make changes'
-    throw browserDeniedError(`cross-origin pages may not ${what} unless http.origins lists them`)
+    const action = method === 'GET' ? 'open WebSockets' : 'make changes'
+    throw browserDeniedError(`cross-origin pages may not ${action} unless http.origins lists them`)
   }
   if (method === 'GET') return
   if (!isOpen && isReadOnly(settings.console, call)) {

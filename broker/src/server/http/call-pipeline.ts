@@ -14,6 +14,7 @@ import type { HttpCall } from './http-call.ts'
 export interface HttpServerOptions {
   readonly services: ClientServices
   readonly metrics: MetricsApi
+  /** The hosts and origins that requests may name. */
   readonly browsers: BrowserRules
   readonly settings: HttpServerSettings
   readonly clock: Clock
@@ -25,14 +26,14 @@ const BASIC_CHALLENGE = 'Basic realm="stratalog", charset="UTF-8"'
 const BEARER_CHALLENGE = 'Bearer realm="stratalog"'
 
 export class CallPipeline {
-  readonly logins: HttpAuthenticator
+  readonly authenticator: HttpAuthenticator
   readonly #options: HttpServerOptions
   readonly #toClientError: ErrorConverter
   #isDraining = false
 
   constructor(options: HttpServerOptions) {
     this.#options = options
-    this.logins = new HttpAuthenticator(options.services, options.clock)
+    this.authenticator = new HttpAuthenticator(options.services, options.clock)
     this.#toClientError = createErrorConverter(options.logger, options.onInvariantBroken)
   }
 
@@ -46,11 +47,11 @@ export class CallPipeline {
     const { clock } = this.#options
     const startMs = clock.monotonicMs()
     try {
-      this.#admit(call)
+      this.#assertAdmissible(call)
       await handle()
     } catch (error) {
       const clientError = this.#toClientError(error, `${call.request.method} ${call.path}`)
-      call.meter?.failed(clientError.code)
+      call.meter?.recordError(clientError.code)
       this.#sendError(call, clientError)
     }
     call.meter?.ended((clock.monotonicMs() - startMs) / 1000)
@@ -65,8 +66,9 @@ export class CallPipeline {
     call.meter = metrics.calls.of('http', id)
     const staleError = isOpen ? null : services.login.staleGate.admit(call, id)
     if (staleError !== null) throw staleError
-    if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics)) await this.logins.authenticateIfPresent(call)
-    else await this.logins.identify(call)
+    if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics))
+      await this.authenticator.authenticateIfPresent(call)
+    else await this.authenticator.identify(call)
   }
 
   /** Suspends the stall timeout while `handle` runs: a client that waits for its response has not stalled. */
@@ -80,7 +82,7 @@ export class CallPipeline {
     }
   }
 
-  #admit({ request }: HttpCall): void {
+  #assertAdmissible({ request }: HttpCall): void {
     if (this.#isDraining) throw new StratalogError('SHUTTING_DOWN')
     const { host } = request.headers
     if (isKnownHost(host, this.#options.browsers)) return

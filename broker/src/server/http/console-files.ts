@@ -8,7 +8,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import type { HttpCall } from './http-call.ts'
 
-const TYPES: Readonly<Record<string, string>> = {
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
 }
@@ -29,9 +29,9 @@ const PAGE_HEADERS: Readonly<Record<string, string>> = {
   'cross-origin-opener-policy': 'same-origin',
 }
 /** Placeholder in the page for the relative path to the console's root. */
-const ROOT = '{{root}}'
+const ROOT_PLACEHOLDER = '{{root}}'
 const ACCEPTS_GZIP = /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i
-const ASSETS = '/assets/'
+const ASSETS_PREFIX = '/assets/'
 const ASSET_NAME = /^[\w-]+\.\w+$/
 /**
  * Matches the paths that serve the console's page. Their first segment has no dot, which distinguishes them from file
@@ -52,30 +52,31 @@ export class ConsoleFiles {
     this.#directory = directory !== null && existsSync(join(directory, 'index.html')) ? directory : null
   }
 
+  /** Whether the URL path is that of the console's page or of an existing asset. */
   has(path: string): boolean {
     if (this.#directory === null) return false
-    if (!path.startsWith(ASSETS)) return PAGE_PATH.test(path) && !UNNORMALIZED.test(path)
-    const name = path.slice(ASSETS.length)
+    if (!path.startsWith(ASSETS_PREFIX)) return PAGE_PATH.test(path) && !UNNORMALIZED.test(path)
+    const name = path.slice(ASSETS_PREFIX.length)
     // Checked each time: another release may have been installed since the broker started.
-    return ASSET_NAME.test(name) && extname(name) in TYPES && existsSync(join(this.#directory, path))
+    return ASSET_NAME.test(name) && extname(name) in CONTENT_TYPES && existsSync(join(this.#directory, path))
   }
 
   /** @param path a path for which {@link has} is true. */
   send(call: HttpCall, path: string): void {
     const directory = this.#directory!
-    if (path.startsWith(ASSETS)) {
+    if (path.startsWith(ASSETS_PREFIX)) {
       this.#sendAsset(call, join(directory, path))
       return
     }
     const root = '../'.repeat(path.split('/').length - 2) || './'
     const page = readFileSync(join(directory, 'index.html'), 'utf8')
-    call.send(200, { ...PAGE_HEADERS, 'cache-control': 'no-cache' }, page.replaceAll(ROOT, root))
+    call.send(200, { ...PAGE_HEADERS, 'cache-control': 'no-cache' }, page.replaceAll(ROOT_PLACEHOLDER, root))
   }
 
   #sendAsset(call: HttpCall, path: string): void {
     const isZipped = ACCEPTS_GZIP.test(call.request.headers['accept-encoding'] ?? '') && existsSync(`${path}.gz`)
     const headers = {
-      'content-type': TYPES[extname(path)]!,
+      'content-type': CONTENT_TYPES[extname(path)]!,
       'cache-control': 'public, max-age=31536000, immutable',
       vary: 'accept-encoding',
       ...(isZipped ? { 'content-encoding': 'gzip' } : {}),

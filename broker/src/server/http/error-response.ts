@@ -59,7 +59,7 @@ function retryHeaders(error: StratalogError): Record<string, string> {
   return { 'retry-after': String(Math.max(1, Math.ceil(Number(error.metadata['throttleMs'] ?? 0) / 1000))) }
 }
 
-/** Uses the field names of the JSON API, not those of the .proto files. */
+/** Converts an error to JSON. A field name in it changes from the .proto spelling to the JSON API's camel case. */
 export function apiErrorOf(error: StratalogError): ApiError {
   const { code, hint, retriable, topic, partition, metadata } = error
   const { field } = metadata

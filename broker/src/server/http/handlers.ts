@@ -10,7 +10,7 @@ import type { HttpCall } from './http-call.ts'
 export interface HttpServerSettings {
   /** Directory of the built console; null if there is none. */
   readonly consoleDirectory: string | null
-  /** `auto`: web pages may make changes if the user is logged in or the browser runs on this host. */
+  /** `console.mode`. With `auto`, web pages may make changes if the user is logged in or on this host. */
   readonly console: 'auto' | 'read-only' | 'off'
   /** Whether web pages may read record contents. */
   readonly showsRecords: boolean
@@ -28,7 +28,7 @@ export interface HttpServerSettings {
 export interface HandlerOptions {
   readonly services: ClientServices
   readonly metrics: MetricsApi
-  readonly logins: HttpAuthenticator
+  readonly authenticator: HttpAuthenticator
   readonly settings: HttpServerSettings
   /** The OpenAPI description as text. */
   readonly description: string

@@ -78,8 +78,8 @@ export class HttpApp {
 
   #addRoutes(): void {
     const description = new ApiDescription()
-    const { logins } = this.#pipeline
-    const handlers = allHandlers({ ...this.#options, description: description.text, logins })
+    const { authenticator } = this.#pipeline
+    const handlers = allHandlers({ ...this.#options, description: description.text, authenticator })
     for (const operation of description.operations) {
       const handler = handlers[operation.id]
       if (handler === undefined) continue
@@ -92,7 +92,9 @@ export class HttpApp {
         },
       })
     }
-    this.#fastify.setNotFoundHandler((request, reply) => this.#serve(request, reply, (call) => this.#unrouted(call)))
+    this.#fastify.setNotFoundHandler((request, reply) =>
+      this.#serve(request, reply, (call) => this.#handleUnrouted(call)),
+    )
   }
 
   /** Takes the response over from Fastify, with the headers that its plugins have set. */
@@ -110,12 +112,12 @@ export class HttpApp {
     call: HttpCall,
     operation: Operation,
     handler: AnyHandler,
-    path: Readonly<Record<string, string>>,
+    pathParameters: Readonly<Record<string, string>>,
   ): Promise<void> {
     await this.#pipeline.begin(call, operation)
     assertBrowserAllowed(call, operation, this.#options)
     const query = new URLSearchParams(call.request.url?.slice(call.path.length))
-    const parameters = operation.readParameters(path, query)
+    const parameters = operation.readParameters(pathParameters, query)
     const body = operation.hasBody ? await call.readJson() : null
     operation.checkBody(body)
     const result = await this.#pipeline.withoutStallTimeout(call, () => handler(call, parameters, body))
@@ -124,18 +126,18 @@ export class HttpApp {
   }
 
   /** Handles a request that matches no operation: serves a console file, or reports the path's allowed methods. */
-  #unrouted(call: HttpCall): void {
+  #handleUnrouted(call: HttpCall): void {
     const { path } = call
     const { method = '', headers } = call.request
     if (method === 'OPTIONS' && headers['access-control-request-method'] !== undefined) {
       throw browserDeniedError(`the origin ${headers.origin} is not in http.origins`)
     }
-    const routed = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
-    const isConsole = routed.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)
-    if (routed.length === 0 && !isConsole) {
+    const routedMethods = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
+    const isConsole = routedMethods.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)
+    if (routedMethods.length === 0 && !isConsole) {
       throw new StratalogError('RESOURCE_NOT_FOUND', `there is nothing at ${method} ${path}`, { hint: SEE_DESCRIPTION })
     }
-    const allow = [...(isConsole ? ['GET', 'HEAD'] : routed), 'OPTIONS'].join(', ')
+    const allow = [...(isConsole ? ['GET', 'HEAD'] : routedMethods), 'OPTIONS'].join(', ')
     if (isConsole && (method === 'GET' || method === 'HEAD')) this.#console.send(call, path)
     else if (method === 'OPTIONS') call.send(204, { allow })
     else

@@ -19,23 +19,24 @@ export const SESSION_COOKIE = 'stratalog-session'
 const SESSION_TOKEN = new RegExp(`(?:^|; *)${SESSION_COOKIE}=([\\w.-]+)`)
 
 export class HttpAuthenticator {
-  readonly #logins: LoginApi
-  readonly #headers: HeaderAuthenticator
+  readonly #loginApi: LoginApi
+  readonly #headerAuthenticator: HeaderAuthenticator
   readonly #sessions: ConsoleSessions
 
   constructor(services: Pick<ClientServices, 'login' | 'consoleSessions'>, clock: Pick<Clock, 'monotonicMs'>) {
-    this.#logins = services.login
-    this.#headers = new HeaderAuthenticator(services.login, clock)
+    this.#loginApi = services.login
+    this.#headerAuthenticator = new HeaderAuthenticator(services.login, clock)
     this.#sessions = services.consoleSessions
   }
 
-  /** Errors: SASL_AUTHENTICATION_FAILED. */
+  /** Authenticates the call and sets its session. Errors: SASL_AUTHENTICATION_FAILED. */
   async identify(call: HttpCall): Promise<void> {
     const { authorization } = call.request.headers
-    const session = (await this.#sessionOfCookie(call)) ?? (await this.#headers.sessionOf(call, authorization ?? null))
+    const session =
+      (await this.#sessionOfCookie(call)) ?? (await this.#headerAuthenticator.sessionOf(call, authorization ?? null))
     call.session = session
     call.connection.newcomer?.loggedIn()
-    watchCall(this.#logins.reauthorizer, call, session)
+    watchCall(this.#loginApi.reauthorizer, call, session)
   }
 
   /**
@@ -43,16 +44,16 @@ export class HttpAuthenticator {
    */
   async authenticateIfPresent(call: HttpCall): Promise<void> {
     call.connection.newcomer?.mayStay()
-    call.session = (await this.#sessionOfCookie(call)) ?? this.#logins.withoutLogin(call.connection)
+    call.session = (await this.#sessionOfCookie(call)) ?? this.#loginApi.sessionWithoutCredentials(call.connection)
     const { authorization } = call.request.headers
-    if (authorization === undefined || this.#logins.isOff) return
-    call.session = await Promise.resolve(this.#headers.sessionOf(call, authorization)).catch(() => null)
+    if (authorization === undefined || this.#loginApi.isOff) return
+    call.session = await Promise.resolve(this.#headerAuthenticator.sessionOf(call, authorization)).catch(() => null)
   }
 
   /** Starts a browser session. Errors: SASL_AUTHENTICATION_FAILED. */
   async logIn(call: HttpCall, user: string, password: string): Promise<void> {
     const header = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
-    const session = await this.#headers.sessionOf(call, header)
+    const session = await this.#headerAuthenticator.sessionOf(call, header)
     call.session = session
     // With `auth = off` no password is checked, and there is no session to remember.
     if (session.credential === null) return
@@ -86,10 +87,10 @@ function tokenOf({ request }: HttpCall): string | null {
   return SESSION_TOKEN.exec(request.headers.cookie ?? '')?.[1] ?? null
 }
 
-function setCookie({ connection, request, response }: HttpCall, token: string, ageS: number): void {
+function setCookie({ connection, request, response }: HttpCall, token: string, maxAgeSeconds: number): void {
   // `x-forwarded-proto` need not come from a trusted proxy here, because `Secure` only restricts the sender's own
   // cookie. If the header is a list, its first entry describes the browser's connection.
   const isHttps = connection.isEncrypted || /^\s*https\b/i.test(String(request.headers['x-forwarded-proto']))
-  const attributes = `Max-Age=${ageS}; Path=/; HttpOnly; SameSite=Strict${isHttps ? '; Secure' : ''}`
+  const attributes = `Max-Age=${maxAgeSeconds}; Path=/; HttpOnly; SameSite=Strict${isHttps ? '; Secure' : ''}`
   response.setHeader('set-cookie', `${SESSION_COOKIE}=${token}; ${attributes}`)
 }

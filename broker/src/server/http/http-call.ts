@@ -49,7 +49,7 @@ export class HttpCall implements RequestContext {
   openWebSocket: OpenWebSocket | null = null
   readonly body: RequestBody
   readonly unsent: UnsentBytes
-  readonly #end = new AbortController()
+  readonly #abortController = new AbortController()
   #endStreaming: (() => void) | null = null
 
   constructor(request: IncomingMessage, response: ServerResponse, connection: ClientConnection) {
@@ -57,11 +57,11 @@ export class HttpCall implements RequestContext {
     this.request = request
     this.response = response
     this.connection = connection
-    this.unsent = new UnsentBytes(connection.fetchAccount, this.#end.signal)
+    this.unsent = new UnsentBytes(connection.fetchAccount, this.#abortController.signal)
     const { socket } = request
     const end = (): void => {
       socket.off('close', end)
-      this.#end.abort()
+      this.#abortController.abort()
     }
     // `close` also fires after a complete response, and releases the memory that was reserved for it.
     response.once('close', end)
@@ -84,7 +84,7 @@ export class HttpCall implements RequestContext {
 
   /** Aborted when the response was sent or the client has disconnected. */
   get signal(): AbortSignal {
-    return this.#end.signal
+    return this.#abortController.signal
   }
 
   onResponseLost(listener: () => void): void {
@@ -163,7 +163,7 @@ export class HttpCall implements RequestContext {
     return lines
   }
 
-  /** @param end ends a streaming response when the broker shuts down. */
+  /** Registers the function that ends a streaming response when the broker shuts down. */
   onEnd(end: () => void): void {
     this.#endStreaming = end
   }
@@ -185,7 +185,7 @@ export class HttpCall implements RequestContext {
     let length = 0
     try {
       for await (const chunk of this.body[form]()) {
-        if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
+        if (produceBudget.isExhausted) throw new StratalogError('OVERLOADED')
         produceBudget.acquire(chunk.length)
         length += chunk.length
         chunks.push(chunk)

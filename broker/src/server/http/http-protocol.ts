@@ -40,6 +40,7 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
     )
   }
 
+  /** Nothing needs to be prepared when the broker becomes ready. */
   admit(): void {}
 
   async drain(graceMs: number): Promise<boolean> {
@@ -51,6 +52,7 @@ export class HttpProtocol implements ProtocolServer, ConnectionServer {
     void this.#loading?.then((server) => server.endConnections())
   }
 
+  /** Nothing needs to be aborted here when the shutdown grace period ends, because the port destroys the sockets. */
   cutOff(): void {}
 
   close(): void {

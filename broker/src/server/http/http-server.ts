@@ -19,7 +19,7 @@ import { Probes } from './probes.ts'
 import { serveUpgrades } from './upgrades.ts'
 
 const HEADERS_TIMEOUT_MS = 10_000
-const HEADERS_CHECK_MS = 2_000
+const HEADERS_CHECK_INTERVAL_MS = 2_000
 
 export class HttpServer {
   readonly #options: HttpServerOptions
@@ -42,7 +42,7 @@ export class HttpServer {
       {
         maxHeaderSize: HEADER_BYTES_MAX,
         headersTimeout: HEADERS_TIMEOUT_MS,
-        connectionsCheckingInterval: HEADERS_CHECK_MS,
+        connectionsCheckingInterval: HEADERS_CHECK_INTERVAL_MS,
         keepAliveTimeout: settings.idleMs,
       },
       receive,

@@ -13,7 +13,7 @@ const LINGER_MS_MAX = 2_000
 
 /** @param calls the requests in flight on this connection. */
 export function rejectMalformed(cause: NodeJS.ErrnoException, socket: Duplex, calls: readonly HttpCall[]): void {
-  // A failed parser accepts nothing more, so lingering cannot lead to a request being served.
+  // After a parse error the parser accepts no more input, so no request is served while the socket stays open.
   const mayLinger = cause.code?.startsWith('HPE_') === true && calls.length === 0
   if (socket.writable && !calls.some(({ response }) => response.headersSent)) {
     socket.end(responseText(errorOf(cause)))

@@ -21,7 +21,7 @@ export class Probes {
     this.#handlers = { ...healthHandlers(options), ...metricsHandlers(options) } as Record<string, AnyHandler>
   }
 
-  /** @returns false if the request is not a plain probe; the application then serves it. */
+  /** @returns false if the request is not a probe, or needs CORS or proxy handling. `HttpApp` then serves it. */
   serve(call: HttpCall): boolean {
     const { method, url = '', headers } = call.request
     const probe = PROBES.get(url)

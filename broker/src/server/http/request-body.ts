@@ -5,8 +5,8 @@ import { invalidField } from '../../service/invalid-field.ts'
 import { HttpError } from './error-response.ts'
 
 /**
- * gzip and deflate have a 32 KiB window. Brotli and zstd are not supported, because the sender could choose a window of
- * many MiB, which the memory budgets do not cover.
+ * The decoder for each `content-encoding`. gzip and deflate have a 32 KiB window. Brotli and zstd are not supported,
+ * because the sender could choose a window of many MiB, which the memory budgets do not cover.
  */
 const DECODERS = new Map([
   ['gzip', createGunzip],
@@ -35,10 +35,10 @@ export class RequestBody {
 
   /** Whether a part of the body has not arrived. */
   get isIncomplete(): boolean {
-    return this.#exists && !this.#request.complete
+    return this.#hasBody && !this.#request.complete
   }
 
-  get #exists(): boolean {
+  get #hasBody(): boolean {
     return this.declaredBytes > 0 || this.#request.headers['transfer-encoding'] !== undefined
   }
 
@@ -60,18 +60,18 @@ export class RequestBody {
     const request = this.#request
     const codings = (request.headers['content-encoding'] ?? '').toLowerCase().split(/\s*,\s*/)
     const coding = codings.filter((each) => each !== '' && each !== 'identity').join(', ')
-    if (coding === '' || !this.#exists) return yield* this.encoded()
+    if (coding === '' || !this.#hasBody) return yield* this.encoded()
     const decoder = DECODERS.get(coding)?.()
     if (decoder === undefined) throw unsupportedCoding(coding)
     let receivedBytes = 0
-    const count = (chunk: Buffer): void => {
+    const countReceived = (chunk: Buffer): void => {
       receivedBytes += chunk.length
     }
     const abort = (): void => {
       if (!request.readableEnded) decoder.destroy(new Error('the connection closed'))
     }
     this.#sendContinue()
-    request.on('data', count).once('close', abort).pipe(decoder)
+    request.on('data', countReceived).once('close', abort).pipe(decoder)
     if (request.destroyed) abort()
     try {
       yield* decoder
@@ -81,7 +81,7 @@ export class RequestBody {
       const text = `the body is not valid for content-encoding ${coding}: ${(cause as Error).message}`
       throw invalidField('body', `${text}. Any lines of it that were already written may be corrupt`)
     } finally {
-      request.off('data', count).off('close', abort).unpipe(decoder)
+      request.off('data', countReceived).off('close', abort).unpipe(decoder)
       decoder.destroy()
     }
   }

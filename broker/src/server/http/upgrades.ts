@@ -12,7 +12,7 @@ export function serveUpgrades(
 ): void {
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     if (request.method !== 'GET' || request.headers.upgrade?.toLowerCase() !== 'websocket') {
-      parseAgain(server, request, socket, head)
+      serveWithoutUpgrade(server, request, socket, head)
       return
     }
     const response = new ServerResponse(request)
@@ -30,7 +30,7 @@ export function serveUpgrades(
 }
 
 /** Serves the request as if it had offered no upgrade. Java's client, for example, offers HTTP/2 on new connections. */
-function parseAgain(server: Server, request: IncomingMessage, socket: Socket, head: Buffer): void {
+function serveWithoutUpgrade(server: Server, request: IncomingMessage, socket: Socket, head: Buffer): void {
   const { method, url, httpVersion, rawHeaders } = request
   const lines = [`${method} ${url} HTTP/${httpVersion}`]
   for (let i = 0; i < rawHeaders.length; i += 2) {

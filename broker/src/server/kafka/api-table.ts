@@ -31,13 +31,16 @@ export class ApiTable {
   unsupportedVersionResponse({ apiKey, correlationId }: RequestHeader): Uint8Array[] | null {
     const handler = this.#handlers.get(apiKey)
     if (apiKey !== ApiVersions.key || handler === undefined) return null
-    const errorResponse = { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, apiKeys: [keyOf(apiKey, handler.versions)] }
+    const errorResponse = {
+      errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION,
+      apiKeys: [apiVersionsEntry(apiKey, handler.versions)],
+    }
     return encodeResponse(ApiVersions, 0, correlationId, errorResponse)
   }
 }
 
 /** A row of an ApiVersions response. */
-export function keyOf(
+export function apiVersionsEntry(
   apiKey: number,
   [minVersion, maxVersion]: VersionRange,
 ): { apiKey: number; minVersion: number; maxVersion: number } {

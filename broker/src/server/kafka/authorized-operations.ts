@@ -20,7 +20,7 @@ const OPERATIONS = {
 
 type Operation = keyof typeof OPERATIONS
 
-const BY_TYPE = {
+const OPERATIONS_BY_RESOURCE_TYPE = {
   topic: ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describe-configs', 'alter-configs'],
   group: ['read', 'delete', 'describe', 'describe-configs', 'alter-configs'],
   cluster: [
@@ -38,13 +38,13 @@ export function authorizedOperations(
   type: 'topic' | 'group',
   name: string,
 ): number {
-  return bitsOf(BY_TYPE[type], (operation) => access.allows(context, operation, type, name))
+  return bitsOf(OPERATIONS_BY_RESOURCE_TYPE[type], (operation) => access.allows(context, operation, type, name))
 }
 
-/** Reports no operations without permission to describe the cluster. */
+/** The client's authorized operations on the cluster; none if it may not describe the cluster. */
 export function clusterOperations(access: Access, context: RequestContext): number {
   const isAllowed = (operation: Operation): boolean => access.allows(context, operation, 'cluster', CLUSTER)
-  return isAllowed('describe') ? bitsOf(BY_TYPE.cluster, isAllowed) : 0
+  return isAllowed('describe') ? bitsOf(OPERATIONS_BY_RESOURCE_TYPE.cluster, isAllowed) : 0
 }
 
 function bitsOf(operations: readonly Operation[], isAllowed: (operation: Operation) => boolean): number {

@@ -47,7 +47,7 @@ const STRATALOG_CODES_MIN = 1000
 /** At three bytes per character, a message of this length fits into a Kafka protocol string. */
 const MESSAGE_CHARS_MAX = 10_000
 
-/** Returns the message truncated, because it may quote an id that already has the maximum protocol string length. */
+/** The error's message, truncated because it may quote an id that is itself as long as a protocol string can be. */
 export function errorMessageOf(error: unknown): string {
   return messageOf(error).slice(0, MESSAGE_CHARS_MAX)
 }

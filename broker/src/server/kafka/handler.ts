@@ -8,20 +8,22 @@ import type { KafkaAuthenticator } from './kafka-authenticator.ts'
 import type { ShareSessions } from './share-sessions.ts'
 
 export interface KafkaContext extends RequestContext {
+  /** The connection's SASL authenticator. */
   readonly login: Pick<KafkaAuthenticator, 'handshake' | 'authenticate'>
   /** The connection's share sessions. */
   readonly shareSessions: ShareSessions
   readonly apiVersion: number
   /** Calls `listener` when the response was flushed or dropped, after which its buffers can be reused. */
   onSent(listener: () => void): void
+  /** Throttles the client for at least `waitMs` after this request's response. */
   throttle(waitMs: number): void
   /** Marks the client as a group member that must heartbeat within this time; 0 = unknown. */
   setSessionTimeout(sessionTimeoutMs: number): void
 }
 
 /**
- * @returns null if the client expects no response. A thrown error closes the connection, so errors with a code belong
- * in the response.
+ * Handles one request. A thrown error closes the connection, so errors with a Kafka code belong in the response.
+ * @returns the response, or null if the client expects none.
  */
 type Handle<Request, Response> = (
   context: KafkaContext,

@@ -7,7 +7,7 @@ import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
 const CONCURRENCY_MAX = 32
 
 /**
- * Returns the results in item order.
+ * Handles the items concurrently, and returns their results in item order.
  * @param onError builds the result of a failed item.
  */
 export async function mapItemResults<Item, Result, Failure>(

@@ -47,7 +47,7 @@ interface Caller {
 /** The result of an authentication step: the response and session lifetime, or the reason for the failure. */
 type Outcome = { readonly response: Buffer; readonly sessionLifetimeMs: number } | { readonly failure: string }
 
-const MISSING_SASL =
+const MISSING_SASL_REASON =
   'it sent a request without authenticating: give the client security.protocol=SASL_SSL (SASL_PLAINTEXT without TLS), sasl.mechanism, a user and a password'
 
 export class KafkaAuthenticator {
@@ -70,7 +70,7 @@ export class KafkaAuthenticator {
   constructor(options: KafkaAuthenticatorOptions) {
     const { logins, connection } = options
     this.#options = options
-    this.#session = logins.withoutLogin(connection)
+    this.#session = logins.sessionWithoutCredentials(connection)
     this.#state = new SaslState(this.#session, logins.isOff)
     const isRevoked = (): boolean => this.#session?.isRevoked === true
     this.authorization = logins.reauthorizer.watch(this, {
@@ -97,12 +97,12 @@ export class KafkaAuthenticator {
   }
 
   /** Whether the client must still authenticate. Until it has, only authentication requests are served. */
-  get isNeeded(): boolean {
+  get needsAuthentication(): boolean {
     return this.#state.session === null
   }
 
-  /** Whether requests can start as they arrive. */
-  get isSettled(): boolean {
+  /** Whether requests can start as they arrive, because no authentication is pending. */
+  get isServing(): boolean {
     return this.#state.isServing
   }
 
@@ -125,12 +125,12 @@ export class KafkaAuthenticator {
    * Call before starting each request.
    * @returns the reason to close the connection instead, or null.
    */
-  refusalOf(apiKey: number, clientId: string): string | null {
-    const rejectionReason = this.authorization.revocation?.message ?? this.#state.refusalOf(apiKey)
+  closeReasonFor(apiKey: number, clientId: string): string | null {
+    const rejectionReason = this.authorization.revocation?.message ?? this.#state.closeReasonFor(apiKey)
     const { logins, connection } = this.#options
     connection.hasNoLogin = this.#state.isServing && this.#state.session?.mechanism === null
     if (rejectionReason === NOT_AUTHENTICATED) {
-      logins.refused({ connection, clientId }, { protocol: 'Kafka', reason: MISSING_SASL })
+      logins.recordRejection({ connection, clientId }, { protocol: 'Kafka', reason: MISSING_SASL_REASON })
     }
     return rejectionReason
   }
@@ -158,7 +158,7 @@ export class KafkaAuthenticator {
     if (this.#state.isServing) {
       return { errorCode: KAFKA_ERRORS.ILLEGAL_SASL_STATE, errorMessage: 'the client is already authenticated' }
     }
-    const outcome = await this.#next(authBytes)
+    const outcome = await this.#runSaslStep(authBytes)
     if ('failure' in outcome) {
       return { errorCode: KAFKA_ERRORS.SASL_AUTHENTICATION_FAILED, errorMessage: outcome.failure }
     }
@@ -167,14 +167,14 @@ export class KafkaAuthenticator {
 
   /** Handles a message without a header. */
   async handleRawSaslToken(message: Buffer): Promise<RequestOutcome> {
-    const outcome = await this.#next(message)
+    const outcome = await this.#runSaslStep(message)
     if ('failure' in outcome) return { closeReason: outcome.failure, isExpected: true }
     const size = Buffer.alloc(SIZE_BYTES)
     size.writeInt32BE(outcome.response.length)
     return [size, outcome.response]
   }
 
-  async #next(message: Buffer): Promise<Outcome> {
+  async #runSaslStep(message: Buffer): Promise<Outcome> {
     const exchange = this.#exchange
     const mechanism = this.#mechanism
     invariant(exchange !== null && mechanism !== null, 'a login begins with a handshake')
@@ -183,7 +183,7 @@ export class KafkaAuthenticator {
       const rejectionReason = this.#state.mechanismChangeError
       if (rejectionReason !== null) throw new AuthenticationError(rejectionReason)
       const { response, login } = await exchange.next(message)
-      return { response, sessionLifetimeMs: login === null ? 0 : this.#admit(login) }
+      return { response, sessionLifetimeMs: login === null ? 0 : this.#startSession(login) }
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
       await this.#fail(mechanism, error)
@@ -194,9 +194,9 @@ export class KafkaAuthenticator {
   }
 
   /** @returns the session lifetime in ms; 0 for no limit. */
-  #admit(login: Login): number {
+  #startSession(login: Login): number {
     const { logins, connection } = this.#options
-    const session = logins.admitted({ connection, clientId: this.#clientId }, login)
+    const session = logins.openSession({ connection, clientId: this.#clientId }, login)
     const rejectionReason = this.#state.authenticated(session)
     if (rejectionReason !== null) throw new AuthenticationError(rejectionReason)
     this.#session = session
@@ -210,7 +210,7 @@ export class KafkaAuthenticator {
     const { logins, connection } = this.#options
     this.#isBusy = true
     this.#state.failed()
-    await logins.failed({ connection, clientId: this.#clientId }, mechanism, error)
+    await logins.recordFailure({ connection, clientId: this.#clientId }, mechanism, error)
     this.#isBusy = false
     this.#endReason = error.message
   }

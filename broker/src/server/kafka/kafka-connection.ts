@@ -36,7 +36,7 @@ export interface KafkaLimits extends RequestSizeLimits {
 export interface KafkaConnectionOptions extends Omit<KafkaAuthenticatorOptions, 'connection'> {
   readonly apis: ApiTable
   readonly limits: KafkaLimits
-  readonly arrivals: RequestMemory
+  readonly requestMemory: RequestMemory
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
   readonly logger: Pick<Logger, 'debug'>
   readonly toClientError: ErrorConverter
@@ -73,7 +73,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   readonly #options: KafkaConnectionOptions
   readonly #reader: RequestReader
   readonly #queue: RequestQueue
-  readonly #login: KafkaAuthenticator
+  readonly #authenticator: KafkaAuthenticator
   readonly #shareSessions = new ShareSessions()
   #isPreAuth: boolean
   readonly #quotaPause: QuotaPause
@@ -82,6 +82,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   #unsentBytes = 0
   /** The bytes that this connection has reported to RequestMemory. */
   #countedBytes = 0
+  /** Number of consecutive idle checks that found no traffic. */
   #idlePeriods = 0
   #isPaused = false
   #isWaitingForBudget = false
@@ -97,21 +98,21 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#socket = socket
     this.#connection = connection
     this.#options = options
-    const { limits, arrivals, clock, toClientError } = options
+    const { limits, requestMemory, clock, toClientError } = options
     this.#quotaPause = new QuotaPause(clock, () => this.#advance())
     this.#queue = new RequestQueue(this, toClientError)
-    const canPreallocate = (): boolean => !arrivals.isOver
-    this.#login = new KafkaAuthenticator({ ...options, connection })
-    this.#isPreAuth = this.#login.isNeeded
-    const firstLimits = { produceBytesMax: PRE_AUTH_BYTES_MAX, otherBytesMax: PRE_AUTH_BYTES_MAX }
-    this.#reader = new RequestReader(this.#isPreAuth ? firstLimits : limits, canPreallocate, (bytes) =>
+    const canPreallocate = (): boolean => !requestMemory.isOver
+    this.#authenticator = new KafkaAuthenticator({ ...options, connection })
+    this.#isPreAuth = this.#authenticator.needsAuthentication
+    const preAuthLimits = { produceBytesMax: PRE_AUTH_BYTES_MAX, otherBytesMax: PRE_AUTH_BYTES_MAX }
+    this.#reader = new RequestReader(this.#isPreAuth ? preAuthLimits : limits, canPreallocate, (bytes) =>
       this.#onRequest(bytes),
     )
-    this.#login.authorization.onRevoked(({ message }) => this.#onRevoked(message))
+    this.#authenticator.authorization.onRevoked(({ message }) => this.#onRevoked(message))
     socket.on('end', () => this.#release())
     socket.on('close', () => this.#release())
     socket.on('timeout', () => this.#onIdleTimeout())
-    socket.setTimeout(this.#periodMs)
+    socket.setTimeout(this.#idleCheckIntervalMs)
     readSocket(socket, {
       nextReadBuffer: () => this.#nextReadBuffer(),
       onRead: (count) => this.#onRead(count),
@@ -124,12 +125,12 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     return this.#unsentBytes >= UNSENT_BYTES_MAX
   }
 
-  get isSettled(): boolean {
-    return this.#login.isSettled
+  get canPipeline(): boolean {
+    return this.#authenticator.isServing
   }
 
-  refusalOf({ clientId }: KafkaRequest, apiKey: number): string | null {
-    return this.#login.refusalOf(apiKey, clientId)
+  closeReasonFor({ clientId }: KafkaRequest, apiKey: number): string | null {
+    return this.#authenticator.closeReasonFor(apiKey, clientId)
   }
 
   get isHeldBack(): boolean {
@@ -152,12 +153,12 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#unsentBytes += bytes
     const onFlushed = (): void => {
       this.#unsentBytes -= bytes
-      request.sent()
+      request.markSent()
       this.#advance()
     }
     for (const piece of pieces.slice(0, -1)) this.#socket.write(piece)
     this.#socket.write(pieces.at(-1)!, onFlushed)
-    if (this.#login.endReason !== null) this.end(this.#login.endReason, AUTH_FAILURE_CLOSE_DELAY_MS)
+    if (this.#authenticator.endReason !== null) this.end(this.#authenticator.endReason, AUTH_FAILURE_CLOSE_DELAY_MS)
   }
 
   refuse({ clientId }: KafkaRequest, reason: string): void {
@@ -200,7 +201,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     return this.#drained
   }
 
-  get #periodMs(): number {
+  get #idleCheckIntervalMs(): number {
     const { idleMs, stallMs } = this.#options.limits
     return Math.min(idleMs, stallMs, IDLE_CHECK_MS)
   }
@@ -231,7 +232,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   #onRequest(bytes: Buffer): boolean {
     if (this.#isPreAuth && this.#queue.length >= PRE_AUTH_REQUESTS_MAX)
       return this.#closeAfterResponses('too many pre-auth requests')
-    if (this.#login.expectsRawSaslToken) return this.#onRawSaslToken(bytes)
+    if (this.#authenticator.expectsRawSaslToken) return this.#onRawSaslToken(bytes)
     const reader = new KafkaReader(bytes, 0, ITEMS_MAX)
     let header: RequestHeader
     try {
@@ -241,7 +242,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     }
     const { apis } = this.#options
     const handler = apis.find(header)
-    const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, header)
+    const request = new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, header)
     if (handler === null) {
       const errorResponse = apis.unsupportedVersionResponse(header)
       if (errorResponse === null)
@@ -256,13 +257,14 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
 
   /** Handles a SASL message without a header, as the oldest clients send it. */
   #onRawSaslToken(bytes: Buffer): boolean {
-    if (this.#login.isBusy) return this.#closeAfterResponses('a SASL message before the response to the previous one')
-    const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
+    if (this.#authenticator.isBusy)
+      return this.#closeAfterResponses('a SASL message before the response to the previous one')
+    const request = new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, NO_HEADER)
     const complete = (outcome: RequestOutcome): void => {
       request.outcome = outcome
       this.#advance()
     }
-    this.#login.handleRawSaslToken(bytes).then(complete, (error: unknown) => {
+    this.#authenticator.handleRawSaslToken(bytes).then(complete, (error: unknown) => {
       complete({ closeReason: this.#options.toClientError(error, 'a login').message })
     })
     this.#queue.add(request)
@@ -272,7 +274,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   /** Closes the connection after the responses to earlier requests. */
   #closeAfterResponses(closeReason: string, isExpected = false): false {
     this.#stopReading()
-    const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
+    const request = new KafkaRequest(this.#connection, this.#authenticator, this.#shareSessions, NO_HEADER)
     request.outcome = { closeReason, isExpected }
     this.#queue.add(request)
     return false
@@ -297,7 +299,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     this.#queue.advance()
     // A response may have ended the connection.
     if (this.#isEnding) return
-    if (this.#isPreAuth && !this.#login.isNeeded) this.#onAuthenticated()
+    if (this.#isPreAuth && !this.#authenticator.needsAuthentication) this.#onAuthenticated()
     this.#countMemory()
     if (this.#isDraining) {
       if (this.#queue.length === 0) this.end('the broker is shutting down')
@@ -317,11 +319,11 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   }
 
   #mustWait(): boolean {
-    if (this.#login.isBusy) return true
+    if (this.#authenticator.isBusy) return true
     if (this.#queue.waitingBytes > 0 || this.#queue.length >= REQUESTS_MAX || this.isFull) return true
     if (this.#quotaPause.isPaused) return true
     const { produceBudget } = this.#connection
-    if (!produceBudget.isOver) return this.#options.arrivals.mustWait(this)
+    if (!produceBudget.isExhausted) return this.#options.requestMemory.mustWait(this)
     if (!this.#isWaitingForBudget) {
       this.#isWaitingForBudget = true
       produceBudget.onHalfFree(() => {
@@ -337,14 +339,14 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
     const counted = heldBytes < COUNTED_BYTES_MIN ? 0 : heldBytes
     if (counted === this.#countedBytes) return
     this.#countedBytes = counted
-    this.#options.arrivals.hold(this, counted)
+    this.#options.requestMemory.setUsage(this, counted)
   }
 
   /** Called after each period without traffic. */
   #onIdleTimeout(): void {
     const { idleMs, stallMs } = this.#options.limits
     this.#idlePeriods++
-    const silentMs = this.#idlePeriods * this.#periodMs
+    const silentMs = this.#idlePeriods * this.#idleCheckIntervalMs
     const isStalled = silentMs >= stallMs
     if (this.#isEnding) this.#socket.destroy()
     else if (this.#unsentBytes > 0 && isStalled) {
@@ -353,7 +355,7 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
       this.close('the client stalled in the middle of a request')
     } else if (silentMs >= idleMs && this.#queue.length === 0 && !this.#quotaPause.isPaused)
       this.end('the client is idle')
-    else this.#socket.setTimeout(this.#periodMs)
+    else this.#socket.setTimeout(this.#idleCheckIntervalMs)
   }
 
   #log(reason: string): void {
@@ -364,11 +366,11 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   #release(): void {
     this.#isDraining = true
     this.#isEnding = true
-    this.#login.authorization.release()
+    this.#authenticator.authorization.release()
     this.#queue.close()
     this.#shareSessions.close()
     this.#quotaPause.close()
-    if (this.#countedBytes > 0) this.#options.arrivals.hold(this, 0)
+    if (this.#countedBytes > 0) this.#options.requestMemory.setUsage(this, 0)
     this.#countedBytes = 0
     this.#onDrained()
   }

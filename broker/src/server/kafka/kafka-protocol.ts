@@ -32,14 +32,14 @@ export interface KafkaProtocolOptions {
 
 export class KafkaProtocol implements ProtocolServer, ConnectionServer {
   readonly hasPings: boolean = false
-  readonly #arrivals: RequestMemory
+  readonly #requestMemory: RequestMemory
   readonly #options: KafkaConnectionOptions
   readonly #connections = new Set<KafkaConnection>()
   #refusedCount = 0
   #isDraining = false
 
   constructor({ port, handlers, logins, limits, clock, logger, onInvariantBroken }: KafkaProtocolOptions) {
-    this.#arrivals = new RequestMemory(limits.arrivingBytesMax, clock)
+    this.#requestMemory = new RequestMemory(limits.arrivingBytesMax, clock)
     const toClientError = createErrorConverter(logger, onInvariantBroken)
     const onRefused: KafkaConnectionOptions['onRefused'] = (details) => {
       this.#refusedCount++
@@ -55,7 +55,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
       logger,
       toClientError,
       onRefused,
-      arrivals: this.#arrivals,
+      requestMemory: this.#requestMemory,
     }
     port.serve('kafka', this)
   }
@@ -70,6 +70,7 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
     socket.once('close', () => this.#connections.delete(accepted))
   }
 
+  /** Nothing needs to be prepared when the broker becomes ready. */
   admit(): void {}
 
   async drain(graceMs: number): Promise<boolean> {
@@ -83,9 +84,10 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
     void this.drain(0)
   }
 
+  /** Nothing needs to be aborted here when the shutdown grace period ends, because the port destroys the sockets. */
   cutOff(): void {}
 
   close(): void {
-    this.#arrivals.close()
+    this.#requestMemory.close()
   }
 }

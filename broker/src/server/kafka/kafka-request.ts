@@ -22,6 +22,7 @@ export class KafkaRequest implements KafkaContext {
   readonly apiVersion: number
   readonly correlationId: number
   readonly deadlineMs: number | null = null
+  /** Whether the client understands the mutation quota error; see `KafkaHandler.quotaErrorsSince`. */
   takesQuotaErrors = false
   /** Null unless the handler can wait; see `KafkaHandler.waits`. */
   authorization: CallAuthorization | null = null
@@ -29,11 +30,11 @@ export class KafkaRequest implements KafkaContext {
   throttleMs = 0
   /** Null unless the request comes from a member of a group. */
   sessionTimeoutMs: number | null = null
-  /** Null once the request has started. */
+  /** The undecoded request while it waits to start; null once it has started. */
   unread: UnreadRequest | null = null
   /** Undefined until the handler has finished. */
   outcome: RequestOutcome | undefined
-  #end: AbortController | null = null
+  #abortController: AbortController | null = null
   #isAborted = false
   #sentListeners: Array<() => void> | null = null
 
@@ -56,11 +57,11 @@ export class KafkaRequest implements KafkaContext {
   }
 
   get signal(): AbortSignal {
-    if (this.#end === null) {
-      this.#end = new AbortController()
-      if (this.#isAborted) this.#end.abort()
+    if (this.#abortController === null) {
+      this.#abortController = new AbortController()
+      if (this.#isAborted) this.#abortController.abort()
     }
-    return this.#end.signal
+    return this.#abortController.signal
   }
 
   throttle(waitMs: number): void {
@@ -80,11 +81,11 @@ export class KafkaRequest implements KafkaContext {
   abort(): void {
     this.#isAborted = true
     this.authorization?.release()
-    this.#end?.abort()
+    this.#abortController?.abort()
   }
 
   /** Called when the response was flushed or dropped. */
-  sent(): void {
+  markSent(): void {
     const listeners = this.#sentListeners
     this.#sentListeners = null
     if (listeners !== null) for (const listener of listeners) listener()

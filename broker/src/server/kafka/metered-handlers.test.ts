@@ -28,7 +28,7 @@ test('requests are timed until their response, and its top-level and partition e
   const [ofProduce, ofHeartbeat] = [calls.of('kafka', 'Produce'), calls.of('kafka', 'Heartbeat')]
   assert.deepEqual([...ofProduce.errors], [['NOT_LEADER_OR_FOLLOWER', 2]])
   assert.deepEqual([...ofHeartbeat.errors], [['REBALANCE_IN_PROGRESS', 1]])
-  assert.deepEqual([ofProduce.times?.count, ofProduce.times?.sum, ofHeartbeat.times?.count], [1, 0.04, 1])
+  assert.deepEqual([ofProduce.latencies?.count, ofProduce.latencies?.sum, ofHeartbeat.latencies?.count], [1, 0.04, 1])
 })
 
 test('an error that a handler throws or rejects with is counted and propagated', async () => {
@@ -40,5 +40,6 @@ test('an error that a handler throws or rejects with is counted and propagated',
   const [atOnce, later] = meteredHandlers(handlers, calls, { monotonicMs: () => 0 })
   assert.throws(() => atOnce!.handle(context, {}), { code: 'OVERLOADED' })
   await assert.rejects(async () => later!.handle(context, {}), { code: 'OVERLOADED' })
-  for (const { errors, times } of calls.all()) assert.deepEqual([[...errors], times?.count], [[['OVERLOADED', 1]], 1])
+  for (const { errors, latencies } of calls.all())
+    assert.deepEqual([[...errors], latencies?.count], [[['OVERLOADED', 1]], 1])
 })

@@ -14,13 +14,13 @@ export function meteredHandlers(
 }
 
 function metered(handler: KafkaHandler, meter: CallMeter, clock: Pick<Clock, 'monotonicMs'>): KafkaHandler {
-  const ended = (startMs: number, response: object | null): void => {
+  const recordResponse = (startMs: number, response: object | null): void => {
     meter.ended((clock.monotonicMs() - startMs) / 1000)
     if (response !== null) countErrors(response, meter)
   }
-  const failed = (startMs: number, error: unknown): void => {
+  const recordFailure = (startMs: number, error: unknown): void => {
     meter.ended((clock.monotonicMs() - startMs) / 1000)
-    meter.failed(isStratalogError(error) ? error.code : 'UNKNOWN_SERVER_ERROR')
+    meter.recordError(isStratalogError(error) ? error.code : 'UNKNOWN_SERVER_ERROR')
   }
   const handle: KafkaHandler['handle'] = (context, request) => {
     const startMs = clock.monotonicMs()
@@ -28,15 +28,15 @@ function metered(handler: KafkaHandler, meter: CallMeter, clock: Pick<Clock, 'mo
       const result = handler.handle(context, request)
       if (result instanceof Promise) {
         result.then(
-          (response) => ended(startMs, response as object | null),
-          (error: unknown) => failed(startMs, error),
+          (response) => recordResponse(startMs, response as object | null),
+          (error: unknown) => recordFailure(startMs, error),
         )
       } else {
-        ended(startMs, result as object | null)
+        recordResponse(startMs, result as object | null)
       }
       return result
     } catch (error) {
-      failed(startMs, error)
+      recordFailure(startMs, error)
       throw error
     }
   }
@@ -51,7 +51,7 @@ function countErrors(message: object, meter: CallMeter): void {
   for (const name in message) {
     const field = (message as Record<string, unknown>)[name]
     if (name === 'errorCode') {
-      if (field !== 0) meter.failed(kafkaErrorName(field as number))
+      if (field !== 0) meter.recordError(kafkaErrorName(field as number))
     } else if (Array.isArray(field)) {
       for (const item of field as unknown[]) {
         // Lists hold items of one kind: either all are messages or none is.

@@ -11,8 +11,11 @@ import type { TopicNames } from '../../service/topics/topic-names.ts'
 /** A topic id that skips the id check. Used when the request has no id, or the name was already resolved from it. */
 export const ANY_TOPIC_ID: Uint8Array = new Uint8Array()
 
-/** Returns the topic's name, or an error. The operation is the one that the client is about to perform. */
-export function topicNamed(
+/**
+ * Returns the name of a topic that a request identifies by name or by id, or the error of the lookup.
+ * @param operation what the client is about to do with the topic.
+ */
+export function resolveTopicName(
   names: TopicNames,
   context: RequestContext,
   operation: 'read' | 'write',
@@ -29,7 +32,7 @@ interface NodeEndpoint {
 }
 
 /** Collects the leaders mentioned in a response, so that the client can reach them without a Metadata request. */
-export class NamedLeaders {
+export class LeaderHints {
   readonly #addresses: BrokerAddresses
   readonly #context: RequestContext
   readonly #endpoints = new Map<number, NodeEndpoint>()

@@ -15,11 +15,12 @@ export class QuotaPause {
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   readonly #onEnd: () => void
   /** End of the total throttle time; 0 = not throttled. */
-  #dueMs = 0
+  #throttleEndMs = 0
   /** When the current pause began; null while the connection may be read. */
-  #startMs: number | null = null
-  #endMs = 0
-  #cancel: () => void = () => {}
+  #pauseStartMs: number | null = null
+  /** When the current pause ends, which can be before the total throttle time ends; 0 = no pause. */
+  #pauseEndMs = 0
+  #cancelTimer: () => void = () => {}
   #sessionTimeoutMs = Number.POSITIVE_INFINITY
 
   /** @param onEnd called when reading can resume. */
@@ -30,7 +31,7 @@ export class QuotaPause {
 
   /** Whether reading is paused. */
   get isPaused(): boolean {
-    return this.#startMs !== null
+    return this.#pauseStartMs !== null
   }
 
   /** Records the session timeout of the group member whose heartbeats use this connection; 0 = unknown. */
@@ -45,22 +46,22 @@ export class QuotaPause {
    * @returns the throttle time to report to the client.
    */
   begin(waitMs: number): number {
-    if (waitMs === 0 && this.#dueMs === 0) return 0
+    if (waitMs === 0 && this.#throttleEndMs === 0) return 0
     const nowMs = this.#clock.monotonicMs()
-    this.#dueMs = Math.max(this.#dueMs, nowMs + waitMs)
-    if (this.#dueMs <= nowMs) {
-      this.#dueMs = 0
+    this.#throttleEndMs = Math.max(this.#throttleEndMs, nowMs + waitMs)
+    if (this.#throttleEndMs <= nowMs) {
+      this.#throttleEndMs = 0
       return 0
     }
-    this.#startMs ??= nowMs
-    const endMs = Math.min(this.#dueMs, this.#startMs + this.#sessionTimeoutMs * MAX_PAUSE_FRACTION)
+    this.#pauseStartMs ??= nowMs
+    const endMs = Math.min(this.#throttleEndMs, this.#pauseStartMs + this.#sessionTimeoutMs * MAX_PAUSE_FRACTION)
     const reportedMs = Math.max(0, Math.ceil(endMs - nowMs))
-    if (endMs !== this.#endMs) {
-      this.#endMs = endMs
-      this.#cancel()
-      this.#cancel = this.#clock.schedule(reportedMs, () => {
-        this.#startMs = null
-        this.#endMs = 0
+    if (endMs !== this.#pauseEndMs) {
+      this.#pauseEndMs = endMs
+      this.#cancelTimer()
+      this.#cancelTimer = this.#clock.schedule(reportedMs, () => {
+        this.#pauseStartMs = null
+        this.#pauseEndMs = 0
         this.#onEnd()
       })
     }
@@ -69,6 +70,6 @@ export class QuotaPause {
 
   /** Called when the connection has closed. */
   close(): void {
-    this.#cancel()
+    this.#cancelTimer()
   }
 }

@@ -17,14 +17,16 @@ export interface ArrivingRequest {
   close(reason: string): void
 }
 
-interface Held {
+interface HeldMemory {
   bytes: number
+  /** Start of the period over which the client's sending rate is measured. */
   sinceMs: number
 }
 
 /** Smaller requests are not counted, because the limit on connections already bounds their total size. */
 export const COUNTED_BYTES_MIN: number = 64 * 1024
-const CHECK_MS = 1000
+const CHECK_INTERVAL_MS = 1000
+/** Time that a request is allowed in addition to what its size takes at the minimum rate. */
 const GRACE_MS = 10_000
 const BYTES_PER_SECOND_MIN = 64 * 1024
 
@@ -32,7 +34,7 @@ export class RequestMemory {
   readonly #limitBytes: Live<number>
   readonly #clock: Pick<Clock, 'monotonicMs' | 'every'>
   /** The memory held by each connection, in the order in which their requests began. */
-  readonly #held = new Map<ArrivingRequest, Held>()
+  readonly #held = new Map<ArrivingRequest, HeldMemory>()
   readonly #waiting = new Set<ArrivingRequest>()
   readonly #stopChecking: () => void
   #usedBytes = 0
@@ -40,7 +42,7 @@ export class RequestMemory {
   constructor(limitBytes: Live<number>, clock: Pick<Clock, 'monotonicMs' | 'every'>) {
     this.#limitBytes = limitBytes
     this.#clock = clock
-    this.#stopChecking = clock.every(CHECK_MS, () => this.#closeSlow())
+    this.#stopChecking = clock.every(CHECK_INTERVAL_MS, () => this.#closeSlow())
   }
 
   get usedBytes(): number {
@@ -52,7 +54,7 @@ export class RequestMemory {
   }
 
   /** @param bytes the connection's current usage; 0 once the request is being processed or the connection is closed. */
-  hold(request: ArrivingRequest, bytes: number): void {
+  setUsage(request: ArrivingRequest, bytes: number): void {
     const held = this.#held.get(request)
     const before = held?.bytes ?? 0
     this.#usedBytes += bytes - before

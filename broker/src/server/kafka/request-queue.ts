@@ -16,12 +16,12 @@ export interface ResponseSink {
   /**
    * Whether requests can start before earlier ones complete. False while a pending authentication could affect them.
    */
-  readonly isSettled: boolean
+  readonly canPipeline: boolean
   /**
    * Called before a request starts.
    * @returns the reason to close the connection instead, or null.
    */
-  refusalOf(request: KafkaRequest, apiKey: number): string | null
+  closeReasonFor(request: KafkaRequest, apiKey: number): string | null
   /**
    * Called for each response.
    * @returns the throttle time to report, in ms.
@@ -29,7 +29,7 @@ export interface ResponseSink {
   throttle(request: KafkaRequest): number
   /** Called when a response is ready. The sink must call {@link RequestQueue.advance}. */
   resume(): void
-  /** Writes a response. The sink must call `request.sent()` afterwards. */
+  /** Writes a response. The sink must call `request.markSent()` afterwards. */
   send(pieces: readonly Uint8Array[], request: KafkaRequest): void
   /** Rejects a request by closing the connection after what was already sent. */
   refuse(request: KafkaRequest, reason: string): void
@@ -64,7 +64,7 @@ export class RequestQueue {
     this.#requests.push(request)
     const { unread } = request
     this.#waitingBytes += unread?.bytes ?? 0
-    if (unread?.handler.isPipelined && this.#sink.isSettled) this.#begin(request)
+    if (unread?.handler.isPipelined && this.#sink.canPipeline) this.#begin(request)
     this.advance()
   }
 
@@ -91,7 +91,7 @@ export class RequestQueue {
     this.#waitingBytes = 0
     for (const request of requests) {
       request.abort()
-      if (request.outcome !== undefined) request.sent()
+      if (request.outcome !== undefined) request.markSent()
     }
   }
 
@@ -100,7 +100,7 @@ export class RequestQueue {
     request.unread = null
     request.takesQuotaErrors = request.apiVersion >= handler.quotaErrorsSince
     this.#waitingBytes -= bytes
-    const closeReason = this.#sink.refusalOf(request, handler.api.key)
+    const closeReason = this.#sink.closeReasonFor(request, handler.api.key)
     if (closeReason !== null) {
       request.outcome = { closeReason, isExpected: true }
       return
@@ -130,7 +130,7 @@ export class RequestQueue {
 
   #complete(request: KafkaRequest, { api }: KafkaHandler, response: Awaited<ReturnType<KafkaHandler['handle']>>): void {
     if (this.#isClosed) {
-      request.sent()
+      request.markSent()
       return
     }
     const throttleTimeMs = this.#sink.throttle(request)
@@ -146,7 +146,7 @@ export class RequestQueue {
   #fail(request: KafkaRequest, { api }: KafkaHandler, error: unknown): void {
     const isExpected = error instanceof KafkaMessageError || isStratalogError(error)
     const reason = isExpected ? messageOf(error) : this.#toClientError(error, `Kafka's ${api.name}`).message
-    if (this.#isClosed) request.sent()
+    if (this.#isClosed) request.markSent()
     else request.outcome = { closeReason: `${api.name}: ${reason}` }
   }
 
@@ -154,13 +154,13 @@ export class RequestQueue {
     const { outcome } = request
     request.authorization?.release()
     if (outcome !== null && outcome !== undefined && 'closeReason' in outcome) {
-      request.sent()
+      request.markSent()
       if (outcome.isExpected) this.#sink.end(outcome.closeReason)
       else this.#sink.refuse(request, outcome.closeReason)
     } else if (outcome) {
       this.#sink.send(outcome, request)
     } else {
-      request.sent()
+      request.markSent()
     }
   }
 }

@@ -25,7 +25,7 @@ export type RequestSink = (request: Buffer) => boolean
 
 const EMPTY: Buffer = Buffer.alloc(0)
 const PRODUCE_KEY = 0
-const KEY_BYTES = 2
+const API_KEY_BYTES = 2
 /** If less space than this is left in the request's buffer, the next read uses the shared buffer instead. */
 const DIRECT_READ_BYTES_MIN = 16 * 1024
 /** Limit on the up-front allocation for a connection that has sent large requests before. */
@@ -36,11 +36,11 @@ export class RequestReader {
   readonly #sink: RequestSink
   readonly #canPreallocate: () => boolean
   readonly #sizeField: Buffer = Buffer.allocUnsafe(SIZE_BYTES)
-  #sizeFilled = 0
+  #sizeFieldBytes = 0
   /** Size of the request being received; null between requests. */
   #size: number | null = null
   #request: Buffer = EMPTY
-  #filled = 0
+  #receivedBytes = 0
   #preallocatedBytes = 0
 
   /** @param canPreallocate whether memory may be allocated for bytes that have not arrived. */
@@ -50,14 +50,14 @@ export class RequestReader {
     this.#sink = sink
   }
 
-  /** Applies to future requests. */
+  /** Changes the size limits for future requests. */
   set limits(limits: RequestSizeLimits) {
     this.#limits = limits
   }
 
   /** Whether the client has sent a part of a request. */
   get isWithinRequest(): boolean {
-    return this.#size !== null || this.#sizeFilled > 0
+    return this.#size !== null || this.#sizeFieldBytes > 0
   }
 
   /** Memory held by the request being received. */
@@ -67,13 +67,15 @@ export class RequestReader {
 
   /** Returns the buffer to read into, after which {@link commitRead} must be called; null means use {@link push}. */
   readTarget(): Buffer | null {
-    return this.#request.length - this.#filled < DIRECT_READ_BYTES_MIN ? null : this.#request.subarray(this.#filled)
+    return this.#request.length - this.#receivedBytes < DIRECT_READ_BYTES_MIN
+      ? null
+      : this.#request.subarray(this.#receivedBytes)
   }
 
   /** Reports that `count` bytes were read into {@link readTarget}. */
   commitRead(count: number): void {
-    this.#filled += count
-    if (this.#filled === this.#size) this.#emitRequest()
+    this.#receivedBytes += count
+    if (this.#receivedBytes === this.#size) this.#emitRequest()
   }
 
   /**
@@ -84,38 +86,38 @@ export class RequestReader {
     let position = 0
     while (position < chunk.length) {
       if (this.#size === null) {
-        position = this.#takeSize(chunk, position)
-        if (this.#sizeFilled < SIZE_BYTES) return null
+        position = this.#readSizeField(chunk, position)
+        if (this.#sizeFieldBytes < SIZE_BYTES) return null
         this.#size = this.#sizeField.readInt32BE(0)
         if (this.#size < 1 || this.#size > this.#limits.produceBytesMax) return this.#sizeError()
         continue
       }
-      const count = Math.min(chunk.length - position, this.#size - this.#filled)
+      const count = Math.min(chunk.length - position, this.#size - this.#receivedBytes)
       this.#ensureCapacity(this.#size, count)
-      chunk.copy(this.#request, this.#filled, position, position + count)
-      this.#filled += count
+      chunk.copy(this.#request, this.#receivedBytes, position, position + count)
+      this.#receivedBytes += count
       position += count
-      if (this.#size > this.#limits.otherBytesMax && this.#filled >= KEY_BYTES) {
+      if (this.#size > this.#limits.otherBytesMax && this.#receivedBytes >= API_KEY_BYTES) {
         if (this.#request.readInt16BE(0) !== PRODUCE_KEY) return this.#sizeError()
       }
-      if (this.#filled === this.#size && !this.#emitRequest()) return null
+      if (this.#receivedBytes === this.#size && !this.#emitRequest()) return null
     }
     return null
   }
 
-  #takeSize(chunk: Buffer, position: number): number {
-    const end = Math.min(chunk.length, position + SIZE_BYTES - this.#sizeFilled)
-    chunk.copy(this.#sizeField, this.#sizeFilled, position, end)
-    this.#sizeFilled += end - position
+  #readSizeField(chunk: Buffer, position: number): number {
+    const end = Math.min(chunk.length, position + SIZE_BYTES - this.#sizeFieldBytes)
+    chunk.copy(this.#sizeField, this.#sizeFieldBytes, position, end)
+    this.#sizeFieldBytes += end - position
     return end
   }
 
   #ensureCapacity(size: number, count: number): void {
-    const needed = this.#filled + count
+    const needed = this.#receivedBytes + count
     if (needed <= this.#request.length) return
     const wanted = this.#canPreallocate() ? Math.max(2 * needed, this.#preallocatedBytes) : needed
     const grown = Buffer.allocUnsafe(Math.min(size, wanted))
-    this.#request.copy(grown, 0, 0, this.#filled)
+    this.#request.copy(grown, 0, 0, this.#receivedBytes)
     this.#request = grown
   }
 
@@ -123,9 +125,9 @@ export class RequestReader {
     const request = this.#request
     this.#preallocatedBytes = Math.min(PREALLOCATED_BYTES_MAX, Math.max(this.#preallocatedBytes, request.length))
     this.#size = null
-    this.#sizeFilled = 0
+    this.#sizeFieldBytes = 0
     this.#request = EMPTY
-    this.#filled = 0
+    this.#receivedBytes = 0
     return this.#sink(request)
   }
 

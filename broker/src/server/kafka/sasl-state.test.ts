@@ -13,7 +13,7 @@ function session(name: string, facts: Partial<SaslSession> = {}): SaslSession {
 
 function loggedIn(facts: Partial<SaslSession> = {}): SaslState {
   const state = new SaslState(null, false)
-  assert.equal(state.refusalOf(SaslHandshake.key), null)
+  assert.equal(state.closeReasonFor(SaslHandshake.key), null)
   assert.deepEqual(state.handshake('PLAIN', OFFERED, 0), { error: 'NONE', begins: true })
   assert.equal(state.authenticated(session('alice', facts)), null)
   return state
@@ -21,26 +21,26 @@ function loggedIn(facts: Partial<SaslSession> = {}): SaslState {
 
 test('a client that must authenticate is served one ApiVersions, then the SASL requests in order', () => {
   const state = new SaslState(null, false)
-  assert.equal(state.refusalOf(Metadata.key), NOT_AUTHENTICATED)
-  assert.match(state.refusalOf(SaslAuthenticate.key)!, /without a handshake/)
-  assert.equal(state.refusalOf(ApiVersions.key), null)
-  assert.match(state.refusalOf(ApiVersions.key)!, /second/)
-  assert.equal(state.refusalOf(SaslHandshake.key), null)
+  assert.equal(state.closeReasonFor(Metadata.key), NOT_AUTHENTICATED)
+  assert.match(state.closeReasonFor(SaslAuthenticate.key)!, /without a handshake/)
+  assert.equal(state.closeReasonFor(ApiVersions.key), null)
+  assert.match(state.closeReasonFor(ApiVersions.key)!, /second/)
+  assert.equal(state.closeReasonFor(SaslHandshake.key), null)
   state.handshake('PLAIN', OFFERED, 0)
   for (const { key } of [ApiVersions, SaslHandshake, Produce])
-    assert.match(state.refusalOf(key)!, /during authentication/)
-  assert.equal(state.refusalOf(SaslAuthenticate.key), null)
+    assert.match(state.closeReasonFor(key)!, /during authentication/)
+  assert.equal(state.closeReasonFor(SaslAuthenticate.key), null)
   assert.equal(state.isServing, false)
   assert.equal(state.authenticated(session('alice')), null)
   assert.equal(state.isServing, true)
-  for (const { key } of [ApiVersions, ApiVersions, Produce]) assert.equal(state.refusalOf(key), null)
+  for (const { key } of [ApiVersions, ApiVersions, Produce]) assert.equal(state.closeReasonFor(key), null)
 })
 
 test('an unsupported mechanism ends authentication; names are case sensitive', () => {
   for (const mechanism of ['plain', 'OAUTHBEARER', '']) {
     const state = new SaslState(null, false)
     assert.deepEqual(state.handshake(mechanism, OFFERED, 0), { error: 'UNSUPPORTED_SASL_MECHANISM', begins: false })
-    assert.match(state.refusalOf(SaslHandshake.key)!, /failed/)
+    assert.match(state.closeReasonFor(SaslHandshake.key)!, /failed/)
   }
 })
 
@@ -49,18 +49,19 @@ test('no request is served after a failed authentication', () => {
   state.handshake('PLAIN', OFFERED, 0)
   state.failed()
   for (const { key } of [SaslAuthenticate, SaslHandshake, ApiVersions, Produce])
-    assert.notEqual(state.refusalOf(key), null)
+    assert.notEqual(state.closeReasonFor(key), null)
 })
 
 test('optional authentication must precede all other requests', () => {
   const served = new SaslState(OPEN, false)
-  for (const { key } of [ApiVersions, ApiVersions, Metadata, SaslHandshake]) assert.equal(served.refusalOf(key), null)
+  for (const { key } of [ApiVersions, ApiVersions, Metadata, SaslHandshake])
+    assert.equal(served.closeReasonFor(key), null)
   assert.equal(served.handshake('PLAIN', OFFERED, 0).error, 'ILLEGAL_SASL_STATE')
-  assert.equal(served.refusalOf(Produce.key), null)
+  assert.equal(served.closeReasonFor(Produce.key), null)
   const late = new SaslState(session('from certificate', { mechanism: 'certificate' }), false)
-  assert.equal(late.refusalOf(ApiVersions.key), null)
+  assert.equal(late.closeReasonFor(ApiVersions.key), null)
   assert.equal(late.handshake('PLAIN', OFFERED, 0).begins, true)
-  assert.notEqual(late.refusalOf(Produce.key), null)
+  assert.notEqual(late.closeReasonFor(Produce.key), null)
   assert.equal(late.authenticated(session('alice')), null)
   assert.equal(late.session?.principal.name, 'alice')
 })
@@ -69,7 +70,7 @@ test('with authentication off, a handshake gets a response and changes nothing',
   const state = new SaslState(OPEN, true)
   assert.equal(state.isServing, true)
   assert.deepEqual(state.handshake('PLAIN', [], 0), { error: 'ILLEGAL_SASL_STATE', begins: false })
-  assert.equal(state.refusalOf(Produce.key), null)
+  assert.equal(state.closeReasonFor(Produce.key), null)
 })
 
 test('a session without a limit is not renewed; one with a limit at most once a second', () => {
@@ -78,7 +79,7 @@ test('a session without a limit is not renewed; one with a limit at most once a 
   assert.equal(state.handshake('PLAIN', OFFERED, 100).begins, true)
   assert.equal(state.authenticated(session('alice')), null)
   assert.equal(state.handshake('PLAIN', OFFERED, 1_099).error, 'ILLEGAL_SASL_STATE')
-  assert.equal(state.refusalOf(Produce.key), null)
+  assert.equal(state.closeReasonFor(Produce.key), null)
   assert.equal(state.handshake('PLAIN', OFFERED, 1_100).begins, true)
 })
 
@@ -98,7 +99,7 @@ test('re-authentication must use the same user and mechanism', () => {
 
 test('after a session expires only re-authentication is served', () => {
   const state = loggedIn({ isOver: true })
-  assert.match(state.refusalOf(Produce.key)!, /session has ended/)
-  assert.match(state.refusalOf(ApiVersions.key)!, /session has ended/)
-  assert.equal(state.refusalOf(SaslHandshake.key), null)
+  assert.match(state.closeReasonFor(Produce.key)!, /session has ended/)
+  assert.match(state.closeReasonFor(ApiVersions.key)!, /session has ended/)
+  assert.equal(state.closeReasonFor(SaslHandshake.key), null)
 })

@@ -39,7 +39,7 @@ export class SaslState {
   /** The current session; null while unauthenticated. */
   #session: SaslSession | null
   #phase: 'new' | 'login' | 'serving' | 'ended'
-  #hasVersions = false
+  #hasSeenApiVersions = false
   /** Mechanism of the current or most recent authentication. */
   #mechanism = ''
   #reauthenticatedAtMs = Number.NEGATIVE_INFINITY
@@ -65,7 +65,7 @@ export class SaslState {
    * Call before starting each request.
    * @returns the reason to close the connection instead, or null.
    */
-  refusalOf(apiKey: number): string | null {
+  closeReasonFor(apiKey: number): string | null {
     if (this.#phase === 'serving') {
       return this.#session?.isOver && apiKey !== SaslHandshake.key ? 'the session has ended' : null
     }
@@ -74,8 +74,8 @@ export class SaslState {
     if (apiKey === SaslHandshake.key) return null
     if (apiKey === SaslAuthenticate.key) return 'SaslAuthenticate without a handshake'
     if (apiKey === ApiVersions.key) {
-      const isRepeated = this.#hasVersions
-      this.#hasVersions = true
+      const isRepeated = this.#hasSeenApiVersions
+      this.#hasSeenApiVersions = true
       return isRepeated && this.#session === null ? 'a second ApiVersions before authentication' : null
     }
     if (this.#session === null) return NOT_AUTHENTICATED
@@ -100,9 +100,9 @@ export class SaslState {
 
   /** The error message for a re-authentication with a different mechanism, which always fails; otherwise null. */
   get mechanismChangeError(): string | null {
-    const before = this.#lastLogin?.mechanism ?? this.#mechanism
-    if (before === this.#mechanism) return null
-    return `Cannot change the SASL mechanism during re-authentication from ${before} to ${this.#mechanism}`
+    const previous = this.#lastLogin?.mechanism ?? this.#mechanism
+    if (previous === this.#mechanism) return null
+    return `Cannot change the SASL mechanism during re-authentication from ${previous} to ${this.#mechanism}`
   }
 
   /**
@@ -110,10 +110,10 @@ export class SaslState {
    * @returns an error message for the client if it is rejected nonetheless, or null.
    */
   authenticated(session: SaslSession): string | null {
-    const before = this.#lastLogin?.principal
+    const previous = this.#lastLogin?.principal
     const { kind, name } = session.principal
-    if (before !== undefined && (before.kind !== kind || before.name !== name)) {
-      const change = `from ${before.kind}.${before.name}: ${kind}.${name}`
+    if (previous !== undefined && (previous.kind !== kind || previous.name !== name)) {
+      const change = `from ${previous.kind}.${previous.name}: ${kind}.${name}`
       return `Cannot change principals during re-authentication ${change}`
     }
     this.#session = session
@@ -136,7 +136,7 @@ export class SaslState {
   }
 
   #mayReauthenticate(nowMs: number): boolean {
-    const isLimited = this.#lastLogin !== null && this.#lastLogin.endsAtMs !== null
-    return isLimited && nowMs - this.#reauthenticatedAtMs >= REAUTH_INTERVAL_MS_MIN
+    const hasExpiry = this.#lastLogin !== null && this.#lastLogin.endsAtMs !== null
+    return hasExpiry && nowMs - this.#reauthenticatedAtMs >= REAUTH_INTERVAL_MS_MIN
   }
 }

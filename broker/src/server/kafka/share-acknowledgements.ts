@@ -42,7 +42,7 @@ const OUTCOMES: readonly JobResult['outcome'][] = [
   { kind: 'extend' },
 ]
 
-interface Acknowledged extends SharePartition {
+interface PartitionJobResults extends SharePartition {
   readonly results: readonly JobResult[]
 }
 
@@ -57,14 +57,14 @@ export async function acknowledge(
 ): Promise<readonly AcknowledgedPartition[]> {
   const topicResults = topics.map(async ({ topicId, partitions }) => {
     const acknowledged = partitions.filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
-    const read = acknowledged.map(({ partitionIndex: partition, acknowledgementBatches }) => {
+    const parsed = acknowledged.map(({ partitionIndex: partition, acknowledgementBatches }) => {
       const topicPartition = { topicId, partition }
       const results = resultsOf(session, topicPartition, acknowledgementBatches, isRenewAck)
       return typeof results === 'number' ? partitionResult(topicPartition, results) : { ...topicPartition, results }
     })
-    const valid = read.filter((each): each is Acknowledged => 'results' in each)
-    const settled = valid.length === 0 ? [] : await settle(services, session, topicId, valid)
-    return [...read.filter((each): each is AcknowledgedPartition => 'errorCode' in each), ...settled]
+    const valid = parsed.filter((each): each is PartitionJobResults => 'results' in each)
+    const submitted = valid.length === 0 ? [] : await submitResults(services, session, topicId, valid)
+    return [...parsed.filter((each): each is AcknowledgedPartition => 'errorCode' in each), ...submitted]
   })
   return (await Promise.all(topicResults)).flat()
 }
@@ -103,11 +103,11 @@ function areValid(batches: readonly AcknowledgementBatch[], mayRenew: boolean): 
   })
 }
 
-async function settle(
+async function submitResults(
   { context, shares, nameOf, nowMs }: AcknowledgementServices,
   session: ShareSession,
   topicId: string,
-  partitions: readonly Acknowledged[],
+  partitions: readonly PartitionJobResults[],
 ): Promise<readonly AcknowledgedPartition[]> {
   const name = nameOf(topicId)
   if (isStratalogError(name))
@@ -119,17 +119,17 @@ async function settle(
     const errors = (await shares.settle(context, session.groupId, name, results)).values()
     return partitions.map((topicPartition) => {
       let failed: AcknowledgedPartition | null = null
-      const ended: number[] = []
+      const releasedOffsets: number[] = []
       for (const { delivery, outcome } of topicPartition.results) {
         const error = errors.next().value ?? null
         if (error !== null) failed ??= partitionResult(topicPartition, kafkaErrorCode(error), errorMessageOf(error))
         if (error === null && outcome.kind === 'extend') {
           session.extend(topicPartition, delivery.offset, nowMs() + session.lockMs)
         } else {
-          ended.push(delivery.offset)
+          releasedOffsets.push(delivery.offset)
         }
       }
-      session.drop(topicPartition, ended)
+      session.drop(topicPartition, releasedOffsets)
       return failed ?? partitionResult(topicPartition, KAFKA_ERRORS.NONE)
     })
   } catch (error) {

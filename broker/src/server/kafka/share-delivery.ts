@@ -68,8 +68,10 @@ export class ShareDelivery {
   }
 
   /**
-   * @param mayWait called after partition errors were added; returns false if the response already has something to
-   *   report. Errors: those of the coordinator.
+   * Acquires and reads records, and passes them to the sink. Errors: any error from the coordinator.
+   *
+   * @param mayWait whether the request may wait for records. It is called after partition errors were added, and
+   * returns false if the response already has something to report.
    */
   async run(request: ShareFetchRequest, mayWait: () => boolean): Promise<void> {
     const { shares } = this.#services
@@ -77,7 +79,7 @@ export class ShareDelivery {
     try {
       for (let isFirstTry = true; ; isFirstTry = false) {
         await this.#session.pendingRelease
-        const topics = this.#readableTopics()
+        const topics = this.#collectReadableTopics()
         if (topics.length === 0 || this.#session.isClosed) return
         const waitMs = isFirstTry && mayWait() ? Math.max(0, request.maxWaitMs) : 0
         await this.#deliver(topics, request, waitMs)
@@ -101,10 +103,11 @@ export class ShareDelivery {
       const acquiredMs = shares.nowMs()
       let read = await this.#read(topics, acquired.slice(0, count), request.maxBytes)
       if (shares.nowMs() - acquiredMs > session.lockMs * RENEWAL_FRACTION) read = await this.#renew(read)
+      // Lets the event loop notice a closed connection before the records are sent.
       await pollSockets()
       const wantedCount = this.#pending.size
       if (!session.isClosed) this.#send(read)
-      session.noteResponse(wantedCount, wantedCount - this.#pending.size)
+      session.adaptCountMax(wantedCount, wantedCount - this.#pending.size)
     } finally {
       session.pendingRelease = this.#submitOutcome([...this.#pending], { kind: 'give-back' })
       // The next request reports an unexpected error, if there is one.
@@ -126,8 +129,8 @@ export class ShareDelivery {
       this.#session.allowsRenew = taken.allowsRenew ?? true
       return recordsOf(topics, taken)
     }
-    // Adds the errors of the lost topics to the response.
-    this.#readableTopics()
+    // Called for its side effect: it adds an error to the response for each topic that is no longer readable.
+    this.#collectReadableTopics()
     taking.then((late) => this.#submitOutcome(recordsOf(topics, late), { kind: 'give-back' })).catch(() => undefined)
     return []
   }
@@ -140,7 +143,7 @@ export class ShareDelivery {
   ): Promise<readonly ReadPartition[]> {
     const { shares } = this.#services
     const partitions = groupedBy(acquired, ({ topicId, partition }) => `${topicId}/${partition}`)
-    const first = this.#session.turn++ % partitions.length
+    const first = this.#session.responseCount++ % partitions.length
     const found: ReadPartition[] = []
     const removed: AcquiredRecord[] = []
     let maxBytes = Math.min(requestedBytes, shares.quotaBytes(this.#context))
@@ -151,9 +154,9 @@ export class ShareDelivery {
       try {
         const wanted = { topic, partition, offsets, maxBytes, isFirst: found.length === 0 }
         const { chunks, sizeBytes, endOffset, ...read } = await shares.read(this.#context, wanted, this.#reservation)
-        const gone = new Set(read.removed)
-        removed.push(...records.filter(({ offset }) => gone.has(offset)))
-        const present = records.filter(({ offset }) => offset < endOffset && !gone.has(offset))
+        const removedOffsets = new Set(read.removed)
+        removed.push(...records.filter(({ offset }) => removedOffsets.has(offset)))
+        const present = records.filter(({ offset }) => offset < endOffset && !removedOffsets.has(offset))
         if (present.length > 0) found.push({ topicId, partition, batches: chunks, sizeBytes, records: present })
         maxBytes -= sizeBytes
         if (endOffset <= offsets.at(-1)!) break
@@ -197,18 +200,18 @@ export class ShareDelivery {
       this.#sink.deliver(topicPartition, batches, rangesOf(records))
       sentBytes += sizeBytes
     }
-    shares.spend(this.#context, sentBytes)
+    shares.chargeQuota(this.#context, sentBytes)
   }
 
   /**
    * Returns the topics with the partitions that this broker leads, and adds an error to the response for the others.
    */
-  #readableTopics(): readonly ReadableTopic[] {
+  #collectReadableTopics(): readonly ReadableTopic[] {
     const { topicNames, shares } = this.#services
     const topics = new Map<string, ReadableTopic>()
     for (const { topicId, partition } of this.#session.partitions()) {
       const name = topicNames.of(this.#context, 'read', topicId)
-      const partitionError = isStratalogError(name) ? name : shares.refusalOf({ name, topicId }, partition)
+      const partitionError = isStratalogError(name) ? name : shares.partitionError({ name, topicId }, partition)
       if (partitionError !== null) {
         this.#sink.refuse({ topicId, partition }, partitionError)
         continue

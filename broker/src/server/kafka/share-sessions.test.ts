@@ -52,7 +52,7 @@ test('a session acquires about twice as many records as fit into its responses',
   const session = opened(new ShareSessions())
   const respond = (capacity: number): number => {
     const count = Math.min(500, session.countMax)
-    session.noteResponse(count, Math.min(count, capacity))
+    session.adaptCountMax(count, Math.min(count, capacity))
     return count
   }
   assert.deepEqual([100, 100, 100, 100, 100, 100].map(respond), [500, 400, 300, 200, 200, 200])

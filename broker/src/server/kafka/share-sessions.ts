@@ -24,7 +24,7 @@ export interface HeldRecord {
 
 interface SessionPartition extends SharePartition {
   /** Whether the member still fetches the partition. If not, it only acknowledges the records that it holds. */
-  isRead: boolean
+  isFetched: boolean
   /** The records that the member holds, by offset, in order of lock expiry. */
   readonly held: Map<number, HeldRecord>
 }
@@ -55,7 +55,7 @@ export class ShareSession {
    */
   pendingRelease: Promise<unknown> = Promise.resolve()
   /** Response counter, used to rotate which partition comes first. */
-  turn = 0
+  responseCount = 0
   readonly #partitions = new Map<string, SessionPartition>()
 
   constructor(groupId: string, memberId: string) {
@@ -65,23 +65,24 @@ export class ShareSession {
 
   /** Returns the partitions that the member fetches. */
   partitions(): readonly SharePartition[] {
-    return [...this.#partitions.values()].filter(({ isRead }) => isRead)
+    return [...this.#partitions.values()].filter(({ isFetched }) => isFetched)
   }
 
-  want(topicPartition: SharePartition): void {
-    this.#partition(topicPartition).isRead = true
+  /** Adds a partition to those that the member fetches. */
+  startFetching(topicPartition: SharePartition): void {
+    this.#getOrAddPartition(topicPartition).isFetched = true
   }
 
   forget(topicPartition: SharePartition): void {
     const partition = this.#partitions.get(keyOf(topicPartition))
     if (partition === undefined) return
-    partition.isRead = false
+    partition.isFetched = false
     if (partition.held.size === 0) this.#partitions.delete(keyOf(topicPartition))
   }
 
   /** Tracks a record that is being sent. */
   add(topicPartition: SharePartition, offset: number, record: HeldRecord): void {
-    const { held } = this.#partition(topicPartition)
+    const { held } = this.#getOrAddPartition(topicPartition)
     held.delete(offset)
     held.set(offset, record)
   }
@@ -91,7 +92,7 @@ export class ShareSession {
    * at least the number of released records. Acquiring only some of them next time would reorder them, because the
    * coordinator queues newly released records behind those released earlier.
    */
-  noteResponse(acquiredCount: number, sentCount: number): void {
+  adaptCountMax(acquiredCount: number, sentCount: number): void {
     if (sentCount === acquiredCount) this.countMax *= 2
     else this.countMax = Math.max(2 * sentCount, acquiredCount - sentCount)
   }
@@ -118,7 +119,7 @@ export class ShareSession {
     const partition = this.#partitions.get(keyOf(topicPartition))
     if (partition === undefined) return
     for (const offset of offsets) partition.held.delete(offset)
-    if (!partition.isRead && partition.held.size === 0) this.#partitions.delete(keyOf(topicPartition))
+    if (!partition.isFetched && partition.held.size === 0) this.#partitions.delete(keyOf(topicPartition))
   }
 
   /** Drops records whose locks have expired, because other members may hold them now. */
@@ -142,12 +143,12 @@ export class ShareSession {
     return released
   }
 
-  #partition(topicPartition: SharePartition): SessionPartition {
+  #getOrAddPartition(topicPartition: SharePartition): SessionPartition {
     const key = keyOf(topicPartition)
     const known = this.#partitions.get(key)
     if (known !== undefined) return known
     const { topicId, partition } = topicPartition
-    const added: SessionPartition = { topicId, partition, isRead: false, held: new Map() }
+    const added: SessionPartition = { topicId, partition, isFetched: false, held: new Map() }
     this.#partitions.set(key, added)
     return added
   }
@@ -161,7 +162,7 @@ export class ShareSessions {
   #onEnd: SessionEndListener = () => undefined
   #isClosed = false
 
-  /** @param listener is called with each session that its member has not closed itself. */
+  /** @param listener is called when a session ends without being closed by its member. */
   onEnd(listener: SessionEndListener): void {
     this.#onEnd = listener
   }

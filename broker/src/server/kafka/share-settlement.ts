@@ -1,4 +1,7 @@
-/** Settles share group records on the broker's own initiative, without an acknowledgement from the member. */
+/**
+ * Reports an outcome for share group records (such as release or lock renewal) to the coordinator on the broker's own
+ * initiative, without an acknowledgement from the member.
+ */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { RequestContext } from '../../service/request-context.ts'
@@ -20,21 +23,21 @@ export async function settleRecords(
   records: readonly ShareRecord[],
   outcome: JobResult['outcome'],
 ): Promise<ReadonlySet<ShareRecord>> {
-  const settle = async (ofTopic: readonly ShareRecord[]): Promise<readonly ShareRecord[]> => {
-    const name = topicNames.unchecked(ofTopic[0]!.topicId)
+  const submitForTopic = async (topicRecords: readonly ShareRecord[]): Promise<readonly ShareRecord[]> => {
+    const name = topicNames.nameWithoutAuthorization(topicRecords[0]!.topicId)
     if (name === null) return []
-    const results = ofTopic.map(({ partition, offset, epoch, attempt }) => {
+    const results = topicRecords.map(({ partition, offset, epoch, attempt }) => {
       return { delivery: { partition, offset, epoch, attempt }, outcome }
     })
     try {
       const errors = await shares.settle(context, groupId, name, results)
-      return ofTopic.filter((_, index) => errors[index] === null)
+      return topicRecords.filter((_, index) => errors[index] === null)
     } catch (error) {
       if (!isStratalogError(error)) throw error
       return []
     }
   }
-  const settled = await Promise.all(groupedBy(records, ({ topicId }) => topicId).map(settle))
+  const settled = await Promise.all(groupedBy(records, ({ topicId }) => topicId).map(submitForTopic))
   return new Set(settled.flat())
 }
 

@@ -5,7 +5,10 @@ import { ANY_TOPIC_ID } from './named-topic.ts'
 
 const TOPIC_IDS_SINCE = 13
 
-/** As in Kafka, a partition that is listed twice keeps its first position and its last values. */
+/**
+ * Returns the partitions to fetch and those to remove from the fetch session. As in Kafka, a partition that is listed
+ * twice keeps its first position and its last values.
+ */
 export function wantedPartitions(
   request: FetchRequest,
   apiVersion: number,
@@ -39,7 +42,7 @@ export function wantedPartitions(
   return { usesTopicIds, wanted, forgotten }
 }
 
-/** Returns a copy, because a fetch session would otherwise pin the whole pool of `Buffer.from` in memory. */
+/** Decodes a topic id into its own buffer, so that a fetch session does not keep Node's shared buffer pool alive. */
 function idBytesOf(topicId: string): Uint8Array {
   return new Uint8Array(Buffer.from(topicId, 'hex'))
 }

@@ -42,7 +42,7 @@ export interface PortLimits extends ConnectionLimits, ConnectionBudgets {
 
 /** Serves the connections of one protocol. */
 export interface ConnectionServer {
-  /** Whether its clients respond to pings. Otherwise it closes idle connections itself. */
+  /** Whether the protocol has pings. If not, the server must close idle connections itself. */
   readonly hasPings: boolean
   accept(socket: Socket, connection: ClientConnection): void
   /** Closes each connection gracefully, after its pending responses. */
@@ -125,9 +125,9 @@ export class ClientPort {
   }
 
   /**
-   * Starts accepting connections. They are served once {@link admit} is called.
+   * Starts accepting connections. They are served once {@link admit} is called. Port 0 selects any free port.
    *
-   * @param address port 0 selects any free port. Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
+   * Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
    */
   listen({ host, port }: HostPort, listener: Listener = defaultListener(null)): Promise<HostPort> {
     const server = createServer({ noDelay: true }, (socket) => this.#onConnection(socket, listener))
@@ -199,12 +199,12 @@ export class ClientPort {
     this.#handshakes?.close()
     for (const connection of this.#unidentified) connection.destroy()
     for (const server of this.#servers.values()) server.endConnections()
-    const force = setTimeout(() => {
+    const abortTimer = setTimeout(() => {
       for (const server of this.#servers.values()) server.cutOff()
       for (const connection of this.#connections.values()) connection.destroy()
     }, graceMs)
     if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#emptyListeners.push(resolve))
-    clearTimeout(force)
+    clearTimeout(abortTimer)
   }
 
   #onConnection(socket: Socket, listener: Listener): void {
@@ -262,7 +262,7 @@ export class ClientPort {
       socket.off('readable', detect)
       socket.unshift(head)
       if (protocol === 'tls' && this.#handshakes !== null && !connection.isEncrypted) this.#handshakes.accept(socket)
-      else if (protocol === 'tls' || protocol === null) this.#refuseBytes(connection, socket, head)
+      else if (protocol === 'tls' || protocol === null) this.#rejectUnsupportedProtocol(connection, socket, head)
       else this.#serve(connection, socket, protocol)
     }
     socket.on('readable', detect)
@@ -288,7 +288,7 @@ export class ClientPort {
     }
   }
 
-  #refuseBytes(connection: PortConnection, socket: Socket, head: Buffer): void {
+  #rejectUnsupportedProtocol(connection: PortConnection, socket: Socket, head: Buffer): void {
     this.#unidentified.delete(connection)
     const { clientAddress: peer } = connection
     if (protocolOf(head) === 'tls' && this.#tls === null) {
@@ -307,7 +307,7 @@ export class ClientPort {
           client.socket.destroy()
           return
         }
-        connection.secured(client)
+        connection.markSecured(client)
         if (client.protocol === null) this.#identify(connection)
         else this.#serve(connection, client.socket, client.protocol)
       },

@@ -21,7 +21,10 @@ export class ConnectionCounts {
     this.#logger = logger
   }
 
-  /** @returns false if a limit is reached. Otherwise call {@link remove} when the connection closes. */
+  /**
+   * Counts a new connection. Call {@link remove} when it closes.
+   * @returns false, without counting the connection, if a limit is reached.
+   */
   add(address: string): boolean {
     const { connectionsMax, addressConnectionsMax = connectionsMax } = this.#limits
     const count = this.#byAddress.get(address) ?? 0

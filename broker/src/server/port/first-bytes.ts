@@ -7,7 +7,7 @@ export type Protocol = 'grpc' | 'kafka' | 'http' | 'data'
  * Prefixes that identify a protocol. HTTP/2 begins with `PRI * HTTP/2.0`; one byte is not enough, because HTTP/1.1
  * methods can begin with P too.
  */
-const STARTS: readonly (readonly [string, Protocol])[] = [
+const PREFIXES: readonly (readonly [string, Protocol])[] = [
   ['PRI ', 'grpc'],
   [DATA_CONNECTION_START, 'data'],
 ]
@@ -23,9 +23,9 @@ export function protocolOf(head: Uint8Array): Protocol | 'tls' | 'unclear' | nul
   if (first === TLS_HANDSHAKE) return 'tls'
   if (first <= KAFKA_FIRST_BYTE_MAX) return 'kafka'
   const text = String.fromCharCode(...head.subarray(0, DATA_CONNECTION_START.length))
-  for (const [start, protocol] of STARTS) {
-    if (text.startsWith(start)) return protocol
-    if (start.startsWith(text)) return 'unclear'
+  for (const [prefix, protocol] of PREFIXES) {
+    if (text.startsWith(prefix)) return protocol
+    if (prefix.startsWith(text)) return 'unclear'
   }
   return /^[A-Z]/.test(text) ? 'http' : null
 }

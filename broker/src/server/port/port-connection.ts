@@ -14,7 +14,9 @@ import type { PreAuthConnection, PreAuthConnections } from './pre-auth-connectio
 import type { SecureClient } from './tls-handshakes.ts'
 
 export interface ConnectionBudgets {
+  /** Limit on one connection's produced bytes that are not acknowledged yet. */
   readonly produceUnansweredBytes: Live<number>
+  /** Limit on one connection's outstanding fetch bytes. */
   readonly fetchOutstandingBytes: Live<number>
   /** `produceBudget` and `fetchMemory` are shared by all connections. Default: no limit. */
   readonly produceBudget?: ByteBudget
@@ -80,6 +82,7 @@ export class PortConnection implements ClientConnection {
     return this.#socket
   }
 
+  /** Non-null while the connection still has to authenticate. */
   get newcomer(): UnauthenticatedConnection | null {
     return this.#preAuth
   }
@@ -89,16 +92,16 @@ export class PortConnection implements ClientConnection {
    * @param close closes the connection.
    */
   awaitAuthentication(preAuthConnections: PreAuthConnections, close: (reason: string) => void): void {
-    const newcomer = preAuthConnections.add(close)
-    this.#preAuth = newcomer
-    newcomer.onLogin(() => {
+    const preAuth = preAuthConnections.add(close)
+    this.#preAuth = preAuth
+    preAuth.onLogin(() => {
       this.#preAuth = null
     })
-    this.#tcpSocket?.once('close', () => newcomer.onClosed())
+    this.#tcpSocket?.once('close', () => preAuth.onClosed())
   }
 
   /** Called when the TLS handshake is complete. */
-  secured({ socket, principal, expiresAtMs, certificate }: SecureClient): void {
+  markSecured({ socket, principal, expiresAtMs, certificate }: SecureClient): void {
     this.certificate = certificate
     this.#socket = socket
     this.isEncrypted = true

@@ -56,6 +56,7 @@ export class PreAuthConnection implements UnauthenticatedConnection {
     for (const listener of listeners) listener()
   }
 
+  /** Cancels the authentication timeout. The connection still counts as unauthenticated. */
   mayStay(): void {
     this.#stopTimer()
   }

@@ -22,7 +22,8 @@ export interface ClientTls {
   /** The revoked certificates. Default: none. */
   readonly revoked?: Pick<RevokedCertificates, 'has'>
   /**
-   * @param certificate DER.
+   * Maps a client certificate to a principal.
+   * @param certificate the certificate in DER encoding.
    * @returns null if the subject maps to no user.
    */
   readonly principalOf: (certificate: Buffer) => Principal | null
@@ -81,7 +82,7 @@ export class TlsHandshakes {
     this.#stopListening = tls.files.onChange(() => {
       // This also invalidates session tickets, so no session of a removed CA is resumed.
       this.#server.setSecureContext(this.#secureContext())
-      this.#trusted.trust(tls.files.current.ca)
+      this.#trusted.setAuthorities(tls.files.current.ca)
     })
   }
 
@@ -138,8 +139,8 @@ export class TlsHandshakes {
 
 /** Returns the client's address. After a failed handshake only the underlying TCP socket still has it. */
 function peerOf(socket: TLSSocket): string {
-  const { _parent: below } = socket as { readonly _parent?: Socket }
-  const { remoteAddress, remotePort } = below ?? socket
+  const { _parent: tcpSocket } = socket as { readonly _parent?: Socket }
+  const { remoteAddress, remotePort } = tcpSocket ?? socket
   return `${remoteAddress}:${remotePort}`
 }
 

@@ -12,26 +12,26 @@ interface SecurityModes {
 const ADDRESSES_MAX = 5
 
 /**
- * Returns notices without a final period.
- * @param connections those whose protocol is identified.
+ * Returns one notice for each optional mode that some clients do not use yet. The notices have no final period.
+ * @param connections the connections whose protocol is identified.
  */
 export function unmigratedClientNotices(
   { tls, auth }: SecurityModes,
   connections: readonly ClientConnection[],
 ): string[] {
-  const plain = tls === 'optional' ? connections.filter(({ isEncrypted }) => !isEncrypted) : []
-  const unknown = auth === 'optional' ? connections.filter(({ hasNoLogin }) => hasNoLogin) : []
+  const plaintext = tls === 'optional' ? connections.filter(({ isEncrypted }) => !isEncrypted) : []
+  const unauthenticated = auth === 'optional' ? connections.filter(({ hasNoLogin }) => hasNoLogin) : []
   return [
-    ...(plain.length === 0 ? [] : [`tls = optional: clients connected without TLS: ${addressesOf(plain)}`]),
-    ...(unknown.length === 0
+    ...(plaintext.length === 0 ? [] : [`tls = optional: clients connected without TLS: ${addressesOf(plaintext)}`]),
+    ...(unauthenticated.length === 0
       ? []
-      : [`auth = optional: clients connected without authentication: ${addressesOf(unknown)}`]),
+      : [`auth = optional: clients connected without authentication: ${addressesOf(unauthenticated)}`]),
   ]
 }
 
 function addressesOf(connections: readonly ClientConnection[]): string {
   const hosts = connections.map(({ clientAddress }) => hostOf(clientAddress))
-  const different = [...new Set(hosts)].toSorted()
-  const more = different.length - ADDRESSES_MAX
-  return `${different.slice(0, ADDRESSES_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+  const distinctHosts = [...new Set(hosts)].toSorted()
+  const omittedCount = distinctHosts.length - ADDRESSES_MAX
+  return `${distinctHosts.slice(0, ADDRESSES_MAX).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`
 }

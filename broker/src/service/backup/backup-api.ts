@@ -71,8 +71,9 @@ export class BackupApi {
   }
 
   /**
-   * Queries one partition of the offsets topic at a time, so that a coordinator change cannot hide groups.
-   * Errors: INVALID_REQUEST; those of the coordinator.
+   * Exports one page of group state. It queries one partition of the offsets topic at a time, so that a coordinator
+   * change cannot hide groups.
+   * Errors: INVALID_REQUEST, and any error from the coordinator.
    */
   async exportGroups(context: RequestContext, request: GroupExport): Promise<ExportedGroups> {
     const { coordinators, image, lookup } = this.#options
@@ -87,7 +88,7 @@ export class BackupApi {
       const isUnknown = ({ state }: GroupStateEntry): boolean =>
         'topicId' in state && !image().topicsById.has(state.topicId)
       if (page.entries.some(isUnknown)) await lookup.catchUp()
-      const entries = this.#authorized(context, page.entries, denied)
+      const entries = this.#filterAuthorized(context, page.entries, denied)
       const exported = { entries, deniedGroups: [...denied] }
       if (page.after === null) {
         return { ...exported, next: partition + 1 < partitionCount ? { partition: partition + 1, after: '' } : null }
@@ -100,8 +101,8 @@ export class BackupApi {
   }
 
   /**
-   * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_CONFIG; those of GroupBackup.import and of the
-   * coordinator.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_CONFIG, and any error from GroupBackup.import or
+   * the coordinator.
    */
   async importGroupState(context: RequestContext, request: GroupImport): Promise<void> {
     const { access, coordinators } = this.#options
@@ -110,7 +111,7 @@ export class BackupApi {
     await coordinators.send(request.groupId, IMPORT_GROUP_STATE, request)
   }
 
-  /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
+  /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, and any error from the coordinator. */
   async exportDelayedJobs(context: RequestContext, request: QueueExport): Promise<DelayedJobPage> {
     const { access, coordinators, lookup, quotas } = this.#options
     access.assert(context, 'read', 'topic', request.queue)
@@ -118,11 +119,11 @@ export class BackupApi {
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
     const read = (): Promise<DelayedJobPage> => coordinators.send(request.queue, EXPORT_DELAYED_JOBS, request)
     const page = await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
-    // A schedule's owner is a user name and a client address. Read on the topic is not enough to see those.
+    // A schedule's owner is a user name and a client address. Seeing them takes Describe on the cluster.
     return access.allows(context, 'describe', 'cluster', CLUSTER) ? page : { ...page, jobs: withoutOwners(page.jobs) }
   }
 
-  /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
+  /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, and any coordinator error. */
   async importDelayedJobs(context: RequestContext, request: QueueImport): Promise<ImportProgress> {
     const { access, coordinators, lookup, quotas } = this.#options
     const { queue, importId, firstIndex, jobs } = request
@@ -166,7 +167,7 @@ export class BackupApi {
    * Returns the entries that the caller may export.
    * @param denied receives the groups that the caller may list, but not export completely.
    */
-  #authorized(context: RequestContext, all: readonly GroupStateEntry[], denied: Set<string>): GroupStateEntry[] {
+  #filterAuthorized(context: RequestContext, all: readonly GroupStateEntry[], denied: Set<string>): GroupStateEntry[] {
     const { access, image } = this.#options
     const mayListAllGroups = access.allows(context, 'describe', 'cluster', CLUSTER)
     return all.filter(({ groupId, state }) => {
@@ -222,7 +223,7 @@ function checkJob({ jobId, dueMs, sequence = 0, value }: StoredJob): void {
   checkRange('sequence', sequence)
   checkRange('every_ms', value.everyMs)
   checkRange('priority', value.priority, PRIORITY_COUNT - 1)
-  // A schedule that the coordinator cannot evaluate would block the queue's other delayed jobs.
+  // Throws for a schedule that cannot be evaluated, which would block the queue's other delayed jobs.
   firstRunMs(value, 0)
 }
 

@@ -32,7 +32,7 @@ export interface GroupImport {
 
 export interface QueueExport {
   readonly queue: string
-  /** Empty for the first page. */
+  /** The id of the last exported job; empty for the first page. */
   readonly afterId: string
 }
 

@@ -85,7 +85,7 @@ export class BalanceApi {
     }
   }
 
-  /** Starts a round. Errors: INVALID_REQUEST while balancing is paused, or below the required feature level. */
+  /** Starts a balancing round. Errors: INVALID_REQUEST while balancing is paused or the feature level is too low. */
   async start(context: RequestContext): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter')
     await this.#options.controller().requestBalancing()

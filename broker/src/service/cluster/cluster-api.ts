@@ -40,7 +40,7 @@ export interface ClusterDescription {
   readonly brokerId: number
   readonly version: string
   readonly brokers: readonly BrokerDescription[]
-  /** One problem per cause, most urgent first. */
+  /** The cluster's problems, one per root cause, most urgent first. */
   readonly causes: readonly Problem[]
   /** A sentence for each problem, covering at most 100 partitions. */
   readonly problems: string[]
@@ -175,7 +175,8 @@ export class ClusterApi {
   }
 
   /**
-   * A caller without Describe on the cluster gets the broker addresses, but no problems, process details or disk usage.
+   * Describes the cluster. A caller without Describe on the cluster gets the broker addresses, but no problems, process
+   * details or disk usage.
    */
   async describe(context: RequestContext): Promise<ClusterDescription> {
     const { brokerId, version, controller, cluster, access } = this.#options
@@ -244,9 +245,9 @@ export class ClusterApi {
     const { controller, lookup, access } = this.#options
     access.assertOnCluster(context, 'alter')
     const { topic, partition, replicas, validateOnly, keepsReplicaCount = false } = request
-    const present = await lookup.partition(topic, partition)
-    if (keepsReplicaCount && replicas.length !== present.replicas.length) {
-      const text = `${topic}-${partition} has ${present.replicas.length} replicas, but the move specifies ${replicas.length}`
+    const currentPartition = await lookup.partition(topic, partition)
+    if (keepsReplicaCount && replicas.length !== currentPartition.replicas.length) {
+      const text = `${topic}-${partition} has ${currentPartition.replicas.length} replicas, but the move specifies ${replicas.length}`
       throw new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic, partition })
     }
     await this.#changeAs(context, () => controller().movePartition(topic, partition, replicas, validateOnly))
@@ -387,12 +388,12 @@ function replicaAssignment({ replicas, target }: PartitionImage): ReplicaAssignm
 }
 
 function countPartitions(partitions: readonly PartitionStatus[]): PartitionCounts {
-  const having = (kind: PartitionProblemKind): number =>
+  const countWithProblem = (kind: PartitionProblemKind): number =>
     partitions.filter(({ problems }) => problems.includes(kind)).length
   return {
     total: partitions.length,
-    leaderless: having('leaderless'),
-    underReplicated: having('under-replicated'),
+    leaderless: countWithProblem('leaderless'),
+    underReplicated: countWithProblem('under-replicated'),
     moving: partitions.filter(({ target }) => target !== null).length,
     fragile: countFragile(partitions),
   }
@@ -426,11 +427,11 @@ export function problemsOf(
 }
 
 function partitionSentence({ topic, partition, problems, replicas }: PartitionStatus): string {
-  const what = problems.map((problem) => PROBLEM_TEXTS[problem]).join(', ')
-  const all = replicas.map(({ brokerId }) => brokerId).join(', ')
+  const problemText = problems.map((problem) => PROBLEM_TEXTS[problem]).join(', ')
+  const replicaIds = replicas.map(({ brokerId }) => brokerId).join(', ')
   const healthy = replicas.filter(({ isLive, isCaughtUp }) => isLive && isCaughtUp).map(({ brokerId }) => brokerId)
   const live = healthy.length === 0 ? 'none is live and caught up' : `live and caught up: ${healthy.join(', ')}`
-  return `partition ${topic}-${partition} ${what} (replicas on ${all}; ${live})`
+  return `partition ${topic}-${partition} ${problemText} (replicas on ${replicaIds}; ${live})`
 }
 
 const PROBLEM_TEXTS: Readonly<Record<PartitionProblemKind, string>> = {

@@ -5,7 +5,7 @@ import { fixedSetting, withKafkaNames } from '../../config/broker-settings.ts'
 import type { DescribedSetting } from '../../config/described-setting.ts'
 import { formatHostPort } from '../../config/host-port.ts'
 import { kafkaBrokerView, unsetInertSettings } from '../../config/kafka-broker-view.ts'
-import { isKafkaSettingName, ownSettingName } from '../../config/kafka-setting-names.ts'
+import { isKafkaSettingName, nativeSettingName } from '../../config/kafka-setting-names.ts'
 import { parseList } from '../../config/kafka-values.ts'
 import { REVOKED_CERTIFICATES } from '../../config/revoked-certificates.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
@@ -57,7 +57,7 @@ export class ConfigApi {
     options.requests.serve(BROKER_SETTINGS, async () => {
       // Catch up, so that a client sees a change that it has just made through another broker.
       await options.lookup.catchUp()
-      return this.#ownSettings()
+      return this.#localSettings()
     })
   }
 
@@ -71,7 +71,7 @@ export class ConfigApi {
     const error = checkTopicName(name)
     if (error !== null) throw error
     const { configs, partitions } = await this.#options.lookup.topic(name)
-    return this.#describe(configs, partitions[0]!.replicas.length)
+    return this.#describeTopic(configs, partitions[0]!.replicas.length)
   }
 
   /** The settings of a described topic, which may not exist yet; null if the caller lacks DescribeConfigs. */
@@ -80,10 +80,10 @@ export class ConfigApi {
     { name, configs, replicationFactor }: TopicDescription,
   ): readonly DescribedSetting[] | null {
     if (!this.#options.access.allows(context, 'describe-configs', 'topic', name)) return null
-    return this.#describe(new Map(Object.entries(configs)), replicationFactor)
+    return this.#describeTopic(new Map(Object.entries(configs)), replicationFactor)
   }
 
-  /** Broker settings in the form that Kafka's admin tools expect. Errors: as for {@link ownBrokerSettings}. */
+  /** Broker settings in the form that Kafka's admin tools expect. Errors: as for {@link nativeBrokerSettings}. */
   async brokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
     const settings = await this.#brokerSettings(context, brokerId)
     if (brokerId === null) return withKafkaNames(settings)
@@ -102,7 +102,7 @@ export class ConfigApi {
       if (found instanceof StratalogError) throw found
       return await requests.send(brokerId, BROKER_SETTINGS, null)
     }
-    const described = new Map(this.#ownSettings().map((setting) => [setting.name, setting]))
+    const described = new Map(this.#localSettings().map((setting) => [setting.name, setting]))
     return [...(image().brokerSettings.get('all') ?? [])].sort().flatMap(([name, value]): DescribedSetting[] => {
       const setting = described.get(name)
       const source = 'dynamic-default'
@@ -115,11 +115,11 @@ export class ConfigApi {
    * if the broker is down.
    * @param brokerId null = the cluster-wide overrides.
    */
-  async ownBrokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
+  async nativeBrokerSettings(context: RequestContext, brokerId: number | null): Promise<readonly DescribedSetting[]> {
     return (await this.#brokerSettings(context, brokerId)).filter(({ name }) => !isKafkaSettingName(name))
   }
 
-  #ownSettings(): readonly DescribedSetting[] {
+  #localSettings(): readonly DescribedSetting[] {
     const { brokerSettings, topics } = this.#options
     const name = 'default.replication.factor'
     const text = 'Replication factor of topics that are created without one.'
@@ -129,7 +129,7 @@ export class ConfigApi {
     return [...others, factor].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** A group's settings, sorted by name. Errors: those of the group's coordinator. */
+  /** A group's settings, sorted by name. Errors: any error from the group's coordinator. */
   async groupSettings(context: RequestContext, groupId: string): Promise<readonly DescribedSetting[]> {
     const { access, brokerSettings, groupSettings } = this.#options
     access.assert(context, 'describe-configs', 'group', groupId)
@@ -137,15 +137,15 @@ export class ConfigApi {
   }
 
   /**
-   * The settings that were set for a group, sorted by name, for its description. A caller without DescribeConfigs gets
-   * none, and no denial is audited. Errors: those of the group's coordinator.
+   * A group's overridden settings, sorted by name, as shown in the group's description. A caller without
+   * DescribeConfigs gets none, and no denial is audited. Errors: any error from the group's coordinator.
    */
   async visibleGroupSettings(context: RequestContext, groupId: string): Promise<Readonly<Record<string, string>>> {
     const { access, groupSettings } = this.#options
     return access.allows(context, 'describe-configs', 'group', groupId) ? await groupSettings.overrides(groupId) : {}
   }
 
-  /** Errors: GROUP_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST; those of the group's coordinator. */
+  /** Errors: GROUP_AUTHORIZATION_FAILED, INVALID_CONFIG, INVALID_REQUEST, and any error from the coordinator. */
   async changeGroup(
     context: RequestContext,
     groupId: string,
@@ -166,15 +166,15 @@ export class ConfigApi {
   ): Promise<void> {
     this.#options.access.assert(context, 'alter-configs', 'group', groupId)
     const present = Object.keys(await this.#options.groupSettings.of(groupId))
-    const others = present.filter((name) => values.every(({ key }) => key !== name))
-    const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
+    const keysToReset = present.filter((name) => values.every(({ key }) => key !== name))
+    const changes = keysToReset.map((key) => ({ key, operation: 'unset', value: null }) as const)
     await this.changeGroup(context, groupId, [...values, ...changes], validateOnly)
   }
 
   /**
    * Atomically changes dynamic broker settings. Errors: CLUSTER_AUTHORIZATION_FAILED, BROKER_ID_NOT_REGISTERED;
-   * INVALID_CONFIG, also for a setting that requires a restart; INVALID_REQUEST below the feature level; those of
-   * {@link RevocationGuard.check}.
+   * INVALID_CONFIG, also for a setting that requires a restart; INVALID_REQUEST if the feature level is too low; any
+   * error from {@link RevocationGuard.check}.
    * @param brokerId null = all brokers.
    */
   async changeBroker(
@@ -203,15 +203,15 @@ export class ConfigApi {
     access.assertOnCluster(context, 'alter-configs')
     await lookup.catchUp()
     const stored = image().brokerSettings.get(brokerId ?? 'all')
-    const known = new Map(
+    const settingsByName = new Map(
       [...unsetInertSettings(), ...current(this.#options.brokerSettings)].map((setting) => [setting.name, setting]),
     )
     const change = settingsChange(changes, (key) => {
-      const setting = known.get(key)
-      return setting && { type: setting.type, value: stored?.get(ownSettingName(key)) ?? inheritedValue(setting) }
+      const setting = settingsByName.get(key)
+      return setting && { type: setting.type, value: stored?.get(nativeSettingName(key)) ?? inheritedValue(setting) }
     })
     // Kafka's tools also delete settings that were never set.
-    const unset = change.unset.filter((key) => stored?.has(ownSettingName(key)))
+    const unset = change.unset.filter((key) => stored?.has(nativeSettingName(key)))
     try {
       await this.changeBroker(context, brokerId, { set: change.set, unset }, validateOnly)
     } catch (error) {
@@ -230,17 +230,19 @@ export class ConfigApi {
     values: readonly ConfigChange[],
     validateOnly: boolean,
   ): Promise<void> {
-    const given = new Set(values.map(({ key }) => ownSettingName(key)))
+    const given = new Set(values.map(({ key }) => nativeSettingName(key)))
     const present = [
       ...(this.#options
         .image()
         .brokerSettings.get(brokerId ?? 'all')
         ?.keys() ?? []),
     ]
-    const others = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
-    const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
+    const keysToReset = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
+    const changes = keysToReset.map((key) => ({ key, operation: 'unset', value: null }) as const)
     // A client that writes back all settings sends some under both their Kafka and Stratalog names. Use the Kafka one.
-    const aliased = new Set(values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => ownSettingName(key)))
+    const aliased = new Set(
+      values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => nativeSettingName(key)),
+    )
     const distinct = values.filter(({ key }) => isKafkaSettingName(key) || !aliased.has(key))
     await this.changeBrokerByOperations(context, brokerId, [...distinct, ...changes], validateOnly)
   }
@@ -280,7 +282,7 @@ export class ConfigApi {
   }
 
   /** Sets these topic settings and resets all others to their defaults. Errors: as for {@link change}. */
-  async replace(
+  async replaceTopicSettings(
     context: RequestContext,
     name: string,
     values: readonly ConfigChange[],
@@ -294,7 +296,7 @@ export class ConfigApi {
     await this.change(context, name, [...values, ...changes], validateOnly)
   }
 
-  #describe(configs: ReadonlyMap<string, string>, replicationFactor: number): readonly DescribedSetting[] {
+  #describeTopic(configs: ReadonlyMap<string, string>, replicationFactor: number): readonly DescribedSetting[] {
     const brokerSettings = current(this.#options.brokerSettings)
     return describeTopicSettings({ configs, brokerSettings, majority: quorumOf(replicationFactor) })
   }
@@ -330,17 +332,19 @@ function inheritedValue({ origins }: DescribedSetting): string | null {
   return origins.find(({ source }) => source !== 'dynamic-broker')?.value ?? null
 }
 
-function newValue({ key, operation, value }: ConfigChange, present: CurrentValue | undefined): string {
+function newValue({ key, operation, value }: ConfigChange, currentValue: CurrentValue | undefined): string {
   if (value === null) throw missingValue(key)
-  if (operation === 'set' || present === undefined) return value
-  if (present.type !== 'list') {
+  if (operation === 'set' || currentValue === undefined) return value
+  if (currentValue.type !== 'list') {
     const text = `${key} is not a list: values cannot be appended or subtracted`
     throw new StratalogError('INVALID_CONFIG', text, { metadata: { key } })
   }
-  const items = parseList(present.value ?? '')
-  const given = parseList(value)
+  const items = parseList(currentValue.value ?? '')
+  const changedItems = parseList(value)
   return (
-    operation === 'append' ? [...new Set([...items, ...given])] : items.filter((item) => !given.includes(item))
+    operation === 'append'
+      ? [...new Set([...items, ...changedItems])]
+      : items.filter((item) => !changedItems.includes(item))
   ).join(',')
 }
 

@@ -47,7 +47,7 @@ export interface QuorumMember extends ReplicaStatus {
   /** The time at which it was last caught up, ms since 1970; null if unknown. */
   readonly caughtUpAtMs: number | null
   /** The time of its last response to the leader, ms since 1970; null if unknown. */
-  readonly heardAtMs: number | null
+  readonly lastResponseAtMs: number | null
 }
 
 export interface QuorumDescription extends Omit<QuorumStatus, 'voters' | 'learners'> {
@@ -66,12 +66,12 @@ export class ReplicaApi {
 
   /**
    * Partitions that are being moved, by topic and partition.
-   * @param among null = all.
+   * @param requested the partitions to check; null = all.
    */
-  moves(context: RequestContext, among: readonly PartitionName[] | null): readonly MovingPartition[] {
+  moves(context: RequestContext, requested: readonly PartitionName[] | null): readonly MovingPartition[] {
     this.#options.access.assertOnCluster(context, 'describe')
     const { topicsByName } = this.#options.controller().image
-    return (among ?? this.#allPartitions()).flatMap(({ topic, partition }) => {
+    return (requested ?? this.#allPartitions()).flatMap(({ topic, partition }) => {
       const { replicas = [], target = null } = topicsByName.get(topic)?.partitions[partition] ?? {}
       if (target === null) return []
       const targetReplicas = target.map(({ brokerId }) => brokerId)
@@ -79,8 +79,8 @@ export class ReplicaApi {
     })
   }
 
-  /** All partitions, including those of internal topics, sorted by topic and partition. */
-  electable(context: RequestContext): readonly PartitionName[] {
+  /** The partitions that an election for all partitions covers, including internal ones, sorted by topic and index. */
+  electablePartitions(context: RequestContext): readonly PartitionName[] {
     this.#options.access.assertOnCluster(context, 'alter')
     return this.#allPartitions()
   }
@@ -94,7 +94,7 @@ export class ReplicaApi {
 
   /**
    * The live, caught-up replicas, according to each partition's leader.
-   * @returns by topic, then partition.
+   * @returns their broker ids, by topic name and then by partition.
    */
   async inSyncReplicas(topics: ReadonlySet<string>): Promise<ReadonlyMap<string, readonly (readonly number[])[]>> {
     const found = new Map<string, number[][]>()
@@ -118,7 +118,7 @@ export class ReplicaApi {
     const preferred = replicas[0]!.brokerId
     const { leaderId } = cluster.leaderOf(topicId, partition)
     if (leaderId === preferred) return false
-    if (leaderId === null) throw leaderless(topic, partition)
+    if (leaderId === null) throw leaderlessError(topic, partition)
     await cluster.transferLeadership(topicId, partition, preferred)
     return true
   }
@@ -169,7 +169,7 @@ export class ReplicaApi {
       ...replica,
       directoryId: brokers.get(replica.brokerId)?.directoryId ?? '',
       caughtUpAtMs: replica.isCaughtUp ? nowMs : null,
-      heardAtMs: replica.isLive ? nowMs : null,
+      lastResponseAtMs: replica.isLive ? nowMs : null,
     })
     const endpoints = quorum.voters.flatMap(({ brokerId }) => {
       const broker = brokers.get(brokerId)
@@ -183,6 +183,6 @@ function isInSync({ role, isLive, isCaughtUp }: ReplicaStatus): boolean {
   return (role === 'leader' || role === 'voter') && isLive && isCaughtUp
 }
 
-function leaderless(topic: string, partition: number): StratalogError {
+function leaderlessError(topic: string, partition: number): StratalogError {
   return new StratalogError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader`, { topic, partition })
 }

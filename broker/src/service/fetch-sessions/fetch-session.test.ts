@@ -50,8 +50,14 @@ class World {
   /** The result of a read without a session and without limits. */
   read(partition: number, offset: number): SessionOutcome {
     const { range, hasError } = this.logs[partition]!
-    if (hasError || offset < range.start) return { range: null, hasRecords: false, isUrgent: false, isCaughtUp: false }
-    return { range, hasRecords: offset < range.stableEnd, isUrgent: false, isCaughtUp: offset >= range.stableEnd }
+    if (hasError || offset < range.start)
+      return { range: null, hasRecords: false, needsClientAction: false, isCaughtUp: false }
+    return {
+      range,
+      hasRecords: offset < range.stableEnd,
+      needsClientAction: false,
+      isCaughtUp: offset >= range.stableEnd,
+    }
   }
 
   /**

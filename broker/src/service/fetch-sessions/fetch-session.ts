@@ -17,6 +17,7 @@ export interface SessionKey {
   readonly partition: number
 }
 
+/** A partition's log start offset, high watermark and last stable offset, as reported to the client. */
 export interface SessionRange {
   readonly start: number
   readonly end: number
@@ -29,7 +30,7 @@ export interface SessionOutcome {
   readonly range: SessionRange | null
   readonly hasRecords: boolean
   /** Whether the client must act on the result: a redirect, or a diverging epoch. */
-  readonly isUrgent: boolean
+  readonly needsClientAction: boolean
   /** There is nothing to read at the client's offset. */
   readonly isCaughtUp: boolean
 }
@@ -40,7 +41,7 @@ export interface SessionOutcome {
  */
 export type Watch<Wanted> = (wanted: Wanted, listener: () => void) => () => void
 
-/** The processing of one request. A round is superseded when the session's next request arrives. */
+/** A round is the processing of one request. It is superseded when the session's next request arrives. */
 export interface SessionRound<Wanted> {
   /**
    * Takes the due partitions that this round has not taken yet, starting with those that have waited longest for
@@ -62,7 +63,7 @@ export interface SessionRound<Wanted> {
 interface Entry<Wanted> {
   wanted: Wanted
   /** The read order: entries with lower values are read first. */
-  turn: number
+  readOrder: number
   /** The range last sent to the client; null if the next response must include the partition. */
   sent: SessionRange | null
   /** Removes the partition's watch. Null if there is none: the partition has changed or must be read again anyway. */
@@ -83,7 +84,7 @@ export class FetchSession<Wanted extends SessionKey> {
   readonly #due = new Set<Entry<Wanted>>()
   #epoch = 0
   #round = 0
-  #nextTurn = 0
+  #nextReadOrder = 0
   #onDue: (() => void) | null = null
   #isClosed = false
 
@@ -122,7 +123,7 @@ export class FetchSession<Wanted extends SessionKey> {
   /** Starts a request and advances the epoch. */
   begin(watch: Watch<Wanted>): SessionRound<Wanted> {
     const round = ++this.#round
-    const isFull = round === 1
+    const isFullFetch = round === 1
     const taken: Entry<Wanted>[] = []
     this.#epoch = nextEpoch(this.#epoch)
     this.#onDue = null
@@ -140,7 +141,9 @@ export class FetchSession<Wanted extends SessionKey> {
         }
       },
       complete: (outcomes) =>
-        round === this.#round ? taken.map((entry, index) => this.#applyOutcome(entry, outcomes[index]!, isFull)) : null,
+        round === this.#round
+          ? taken.map((entry, index) => this.#applyOutcome(entry, outcomes[index]!, isFullFetch))
+          : null,
     }
   }
 
@@ -153,13 +156,15 @@ export class FetchSession<Wanted extends SessionKey> {
   }
 
   #add(key: string, wanted: Wanted): Entry<Wanted> {
-    const entry = { wanted, turn: this.#nextTurn++, sent: null, stopWatching: null, round: 0 }
+    const entry = { wanted, readOrder: this.#nextReadOrder++, sent: null, stopWatching: null, round: 0 }
     this.#entries.set(key, entry)
     return entry
   }
 
   #take(watch: Watch<Wanted>): Entry<Wanted>[] {
-    const entries = [...this.#due].filter(({ round }) => round !== this.#round).sort((a, b) => a.turn - b.turn)
+    const entries = [...this.#due]
+      .filter(({ round }) => round !== this.#round)
+      .sort((a, b) => a.readOrder - b.readOrder)
     for (const entry of entries) {
       entry.round = this.#round
       // The watch starts before the read, so that no change falls between the two.
@@ -178,14 +183,14 @@ export class FetchSession<Wanted extends SessionKey> {
   /** @returns whether the response includes the partition. */
   #applyOutcome(
     entry: Entry<Wanted>,
-    { range, hasRecords, isUrgent, isCaughtUp }: SessionOutcome,
-    isFull: boolean,
+    { range, hasRecords, needsClientAction, isCaughtUp }: SessionOutcome,
+    isFullFetch: boolean,
   ): boolean {
-    const needsAttention = range === null || hasRecords || isUrgent
+    const needsAttention = range === null || hasRecords || needsClientAction
     const isIncluded = needsAttention || !isSameRange(entry.sent, range)
     entry.sent = range
     // Move this partition to the back of the read order, so that a byte limit does not starve the others.
-    if (hasRecords && !isFull) entry.turn = this.#nextTurn++
+    if (hasRecords && !isFullFetch) entry.readOrder = this.#nextReadOrder++
     if (!needsAttention && isCaughtUp && entry.stopWatching !== null) this.#due.delete(entry)
     else stopWatching(entry)
     return isIncluded
@@ -202,8 +207,9 @@ function stopWatching(entry: Entry<unknown>): void {
 }
 
 /**
- * Unlike Kafka, this also compares the last stable offset. The high watermark reported here excludes commit markers, so
- * a commit can advance the last stable offset without changing the high watermark.
+ * Whether the client already knows the range. Unlike Kafka, this also compares the last stable offset. The high
+ * watermark reported here excludes commit markers, so a commit can advance the last stable offset without changing the
+ * high watermark.
  */
 function isSameRange(sent: SessionRange | null, range: SessionRange): boolean {
   return sent !== null && sent.start === range.start && sent.end === range.end && sent.stableEnd === range.stableEnd

@@ -22,7 +22,7 @@ interface Slot<Session> {
   readonly owner: string
   readonly session: Session
   readonly createdMs: number
-  usedMs: number
+  lastUsedMs: number
   /** The session's size as last counted in the cache's partition total. */
   size: number
 }
@@ -68,7 +68,7 @@ export class SessionCache<Session extends CachedSession> {
     if (!this.#evictFor(size, nowMs)) return null
     let id = this.#randomId()
     while (this.#slots.has(id)) id = this.#randomId()
-    this.#insert({ id, owner, session, createdMs: nowMs, usedMs: nowMs, size })
+    this.#insert({ id, owner, session, createdMs: nowMs, lastUsedMs: nowMs, size })
     return id
   }
 
@@ -79,7 +79,7 @@ export class SessionCache<Session extends CachedSession> {
   touch(id: number, nowMs: number): boolean {
     const slot = this.#slots.get(id)!
     this.#unlink(slot)
-    slot.usedMs = nowMs
+    slot.lastUsedMs = nowMs
     slot.size = slot.session.size
     if (this.#evictFor(slot.size, nowMs)) {
       this.#insert(slot)
@@ -124,7 +124,7 @@ export class SessionCache<Session extends CachedSession> {
   *#evictable(size: number, nowMs: number): Generator<Slot<Session>> {
     const smaller: Slot<Session>[] = []
     for (const slot of this.#slots.values()) {
-      if (nowMs - slot.usedMs > EVICTION_MS) yield slot
+      if (nowMs - slot.lastUsedMs > EVICTION_MS) yield slot
       else if (nowMs - slot.createdMs > EVICTION_MS && slot.size < size) smaller.push(slot)
     }
     let total = 0

@@ -53,7 +53,7 @@ export interface FetchedPartition {
 }
 
 export interface SessionResponse {
-  /** 0 for none. */
+  /** 0 if the request has no session. */
   readonly sessionId: number
   readonly partitions: readonly FetchedPartition[]
   /** To be called once, when the chunks have been sent. */
@@ -92,6 +92,7 @@ class ClientSession extends FetchSession<RequestedPartition> {
     this.usesTopicIds = usesTopicIds
   }
 
+  /** Marks all partitions as due if the conditions have changed, or if the last recheck was `intervalMs` ago. */
   recheckIfNeeded(conditions: readonly unknown[], nowMs: number, intervalMs: number): void {
     const isSame = conditions.every((condition, index) => condition === this.#conditions[index])
     if (isSame && nowMs - this.#checkedMs < intervalMs) return
@@ -117,16 +118,16 @@ export class SessionFetcher {
   }
 
   async fetch(context: RequestContext, request: SessionRequest): Promise<SessionResponse | SessionError> {
-    const isFull = request.sessionEpoch === OPENING_EPOCH || request.sessionEpoch === CLOSING_EPOCH
+    const isFullFetch = request.sessionEpoch === OPENING_EPOCH || request.sessionEpoch === CLOSING_EPOCH
     const owner = principalText(context.principal)
-    const sessionId = isFull ? this.#open(owner, request) : this.#continue(owner, request)
+    const sessionId = isFullFetch ? this.#open(owner, request) : this.#continue(owner, request)
     if (typeof sessionId === 'string') return sessionId
     const session = this.#cache.get(sessionId, owner)
     if (session === null) return { sessionId, ...(await this.#read(context, request, request.wanted)) }
     const round = this.#begin(context, request, session)
     const { partitions, release } = await this.#read(context, request, round.take(), round)
     // The request was aborted, so the client will never receive the session id.
-    if (isFull && context.signal.aborted) this.#cache.remove(sessionId, owner)
+    if (isFullFetch && context.signal.aborted) this.#cache.remove(sessionId, owner)
     const included = round.complete(partitions.map(({ found }) => outcomeOf(found)))
     if (included !== null) return { sessionId, partitions: partitions.filter((_, index) => included[index]), release }
     release()
@@ -174,10 +175,10 @@ export class SessionFetcher {
   async #read(
     context: RequestContext,
     request: SessionRequest,
-    first: readonly RequestedPartition[],
+    initialPartitions: readonly RequestedPartition[],
     round?: SessionRound<RequestedPartition>,
   ): Promise<Omit<SessionResponse, 'sessionId'>> {
-    const taken = [...first]
+    const taken = [...initialPartitions]
     const errors = new Map<RequestedPartition, StratalogError>()
     const queriesOf = (partitions: readonly RequestedPartition[]): BatchQuery[] => {
       const queries: BatchQuery[] = []
@@ -188,7 +189,7 @@ export class SessionFetcher {
       }
       return queries
     }
-    const queries = queriesOf(first)
+    const queries = queriesOf(initialPartitions)
     const idle: IdlePartitions | undefined = round && {
       onDue: round.onDue,
       takeDue: () => {
@@ -198,13 +199,14 @@ export class SessionFetcher {
       },
     }
     const { minBytes, maxBytes, isFollower, rack } = request
-    const maxWaitMs = errors.size > 0 || (request.sessionEpoch <= 0 && first.length === 0) ? 0 : request.maxWaitMs
+    const maxWaitMs =
+      errors.size > 0 || (request.sessionEpoch <= 0 && initialPartitions.length === 0) ? 0 : request.maxWaitMs
     const batchRequest = { queries, idle, maxWaitMs, minBytes, maxBytes, isFollower, rack }
     const { partitions, release } = await this.#options.fetch.fetchBatches(context, batchRequest)
-    let next = 0
+    let nextIndex = 0
     const fetched = taken.map((wanted) => {
       const error = errors.get(wanted)
-      return { wanted, found: error === undefined ? partitions[next++]! : failedBatches(error) }
+      return { wanted, found: error === undefined ? partitions[nextIndex++]! : failedBatches(error) }
     })
     return { partitions: fetched, release }
   }
@@ -226,5 +228,10 @@ function queryOf(name: string, wanted: RequestedPartition, isolation: Isolation)
 }
 
 function outcomeOf({ range, chunks, divergence, readReplica, isCaughtUp }: PartitionBatches): SessionOutcome {
-  return { range, hasRecords: chunks.length > 0, isUrgent: divergence !== null || readReplica !== null, isCaughtUp }
+  return {
+    range,
+    hasRecords: chunks.length > 0,
+    needsClientAction: divergence !== null || readReplica !== null,
+    isCaughtUp,
+  }
 }

@@ -42,9 +42,12 @@ export interface BatchRequest {
  * it waits.
  */
 export interface IdlePartitions {
-  /** Returns the partitions that have changed since the last call. */
+  /** Returns the partitions that have changed since the last call, and so are due to be read. */
   readonly takeDue: () => readonly BatchQuery[]
-  /** @returns a function that removes the listener. */
+  /**
+   * Calls `listener` when a partition becomes due.
+   * @returns a function that removes the listener.
+   */
   readonly onDue: (listener: () => void) => () => void
 }
 
@@ -113,9 +116,9 @@ export class BatchFetcher {
       const needsMemory = bytes === 0 && reservation.isRefused
       const isEnough = bytes >= Math.min(minBytes, bytesMax) || isEmpty || maxWaitMs <= 0
       // Waiting for `minBytes` must not hold memory that others need.
-      const mustYield = bytes > 0 && (read.isRefused || memory.isContended)
-      if ((isEnough && !needsMemory) || mustYield || this.#isEnding || wait?.isOver === true) break
-      if (!needsMemory && reads.some(({ isOver }) => isOver)) break
+      const mustFreeMemory = bytes > 0 && (read.isRefused || memory.isContended)
+      if ((isEnough && !needsMemory) || mustFreeMemory || this.#isEnding || wait?.isOver === true) break
+      if (!needsMemory && reads.some(({ needsImmediateResponse }) => needsImmediateResponse)) break
       if (wait === null) {
         const waitMs = needsMemory ? Math.max(maxWaitMs, MEMORY_WAIT_MS_MIN) : maxWaitMs
         wait = new FetchWait(clock, waitMs, signal, interruption)
@@ -148,12 +151,13 @@ export class BatchFetcher {
 
   /**
    * Reads each partition that has more data once, up to the byte limit.
+   * @param isResponseEmpty whether nothing has been read for the response yet.
    * @returns the amount read, and whether memory ran out.
    */
   async #readAll(
     reads: readonly PartitionFetch[],
     bytesMax: number,
-    isFirst: boolean,
+    isResponseEmpty: boolean,
     reservation: Reservation,
     costOf: (bytes: number) => number,
   ): Promise<{ readonly bytes: number; readonly isRefused: boolean }> {
@@ -162,30 +166,30 @@ export class BatchFetcher {
     let isRefused = false
     for (let position = 0; bytes < bytesMax; ) {
       const group: PartitionFetch[] = []
-      const left = bytesMax - bytes
+      const remainingBytes = bytesMax - bytes
       // Read concurrently only as many partitions as are sure to fit within the limit.
-      for (let wanted = 0; position < reads.length; position++) {
+      for (let groupBytes = 0; position < reads.length; position++) {
         const read = reads[position]!
         if (!read.hasMore) continue
-        wanted += read.wantedBytes
-        if (group.length > 0 && wanted > left) break
+        groupBytes += read.wantedBytes
+        if (group.length > 0 && groupBytes > remainingBytes) break
         group.push(read)
       }
       if (group.length === 0) break
-      const isEmpty = isFirst && bytes === 0
+      const isEmpty = isResponseEmpty && bytes === 0
       const charges = group.map((_, index) => new ReadCharge(reservation, isEmpty && index === 0, costOf))
       throttle.liveBegan()
-      await Promise.all(group.map((read, index) => read.read(left, charges[index]!)))
+      await Promise.all(group.map((read, index) => read.read(remainingBytes, charges[index]!)))
       throttle.liveEnded()
       isRefused = charges.some((charge) => charge.isRefused)
       let isLimitReached = false
       for (const read of group) {
-        const accepted = read.accept(isFirst && bytes === 0)
+        const accepted = read.accept(isResponseEmpty && bytes === 0)
         if (accepted === null) isLimitReached = true
         else bytes += accepted
       }
       if (!isLimitReached) continue
-      if (bytes > 0 || !isFirst || !isRefused || reservation.isRefused) break
+      if (bytes > 0 || !isResponseEmpty || !isRefused || reservation.isRefused) break
       // Only a group's first read is guaranteed memory, and it found nothing. Retry with the next read as the first.
       position = reads.indexOf(group[0]!) + 1
     }
@@ -195,7 +199,7 @@ export class BatchFetcher {
 
 /** The wait of one request, bounded by the client's maximum wait time. */
 class FetchWait {
-  readonly #stops: Array<() => void>
+  readonly #cleanups: Array<() => void>
   #wake: (() => void) | null = null
   #hasChange = false
   #isOver = false
@@ -217,7 +221,7 @@ class FetchWait {
     this.#endMs = clock.monotonicMs() + maxWaitMs
     // This timer does not abort a wait for memory. That wait has its own timeout, which keeps its place in the queue.
     this.#cancelTimer = clock.schedule(maxWaitMs, () => this.#expire())
-    this.#stops = [
+    this.#cleanups = [
       () => signal.removeEventListener('abort', stop),
       ...(interruption === undefined ? [] : [interruption(stop)]),
     ]
@@ -230,11 +234,11 @@ class FetchWait {
   watch(read: PartitionFetch): void {
     // Records may have arrived while other partitions were being read.
     this.#hasChange ||= read.hasMore
-    this.#stops.push(read.onChange(() => this.#notify()))
+    this.#cleanups.push(read.onChange(() => this.#notify()))
   }
 
   watchIdle(idle: IdlePartitions): void {
-    this.#stops.push(idle.onDue(() => this.#notify()))
+    this.#cleanups.push(idle.onDue(() => this.#notify()))
   }
 
   /**
@@ -270,7 +274,7 @@ class FetchWait {
   /** Releases the timer and the listeners. */
   end(): void {
     this.#cancelTimer()
-    for (const stop of this.#stops) stop()
+    for (const stop of this.#cleanups) stop()
   }
 
   #expire(): void {

@@ -70,7 +70,7 @@ export interface FetchApiOptions
     Pick<RecordQueriesOptions, 'image'>,
     Pick<ReplicaSelectorOptions, 'rack' | 'selectsReplicas'> {
   readonly access: AccessControl
-  readonly internalTopics: Pick<InternalTopicReads, 'present'>
+  readonly internalTopics: Pick<InternalTopicReads, 'translateResponse'>
   readonly registry: {
     get(topic: string, partition: number, topicId?: Uint8Array): LocalPartition | StratalogError
   }
@@ -106,7 +106,7 @@ export class FetchApi {
     }
     this.#throttle = new ReplayThrottle({
       rate: new TokenBucket(clock, options.replayBytesPerSecond),
-      rateBesideLive: new TokenBucket(clock, options.replayBesideLiveBytesPerSecond),
+      rateDuringLiveWork: new TokenBucket(clock, options.replayBesideLiveBytesPerSecond),
       writeCount,
       // Use monotonic time, so that setting the system clock back does not extend waits.
       clock: { nowMs: () => clock.monotonicMs(), schedule: (delayMs, task) => clock.schedule(delayMs, task) },
@@ -213,9 +213,9 @@ export class FetchApi {
   async fetchRecords(context: RequestContext, request: RecordRequest): Promise<readonly PartitionRecords[]> {
     const { quotas } = this.#options
     checkRecordRequest(request)
-    const isCounted = quotas.read.isUsed && request.isProbe !== true
+    const countsAgainstQuota = quotas.read.hasQuotas && request.isProbe !== true
     const authorizer = this.#authorizerFor('read', context)
-    if (isCounted) {
+    if (countsAgainstQuota) {
       // End the quota wait only if all topics are denied, so that including a denied topic cannot bypass the quota.
       const hasLostAll = (): boolean =>
         request.queries.every(({ topic }) => authorizer.authorizationError(topic) !== null)
@@ -223,12 +223,12 @@ export class FetchApi {
     }
     const responses = await authorizer.serveAllowed(
       request.queries,
-      (queries, isPart, interruption) =>
-        this.#records.fetch(context, isPart ? { ...request, queries, maxWaitMs: 0 } : request, interruption),
-      refusedRecords,
+      (queries, hasDeniedQueries, interruption) =>
+        this.#records.fetch(context, hasDeniedQueries ? { ...request, queries, maxWaitMs: 0 } : request, interruption),
+      deniedRecords,
     )
     assertAuthorized(context)
-    if (isCounted) quotas.read.spend(context, sizeOf(responses.map(({ records }) => records)))
+    if (countsAgainstQuota) quotas.read.spend(context, sizeOf(responses.map(({ records }) => records)))
     return responses
   }
 
@@ -247,12 +247,12 @@ export class FetchApi {
   async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchResponse> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
-    if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
+    if (quotas.read.hasQuotas) await quotas.whenWithin(quotas.read, context)
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
     const response = await this.#queries.search(request, context.signal)
     const bytes = response.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
     resizeForSending(reservation, bytes)
-    if (quotas.read.isUsed) quotas.read.spend(context, bytes)
+    if (quotas.read.hasQuotas) quotas.read.spend(context, bytes)
     return response
   }
 
@@ -265,12 +265,12 @@ export class FetchApi {
   ): Promise<RecordDetails> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', topic)
-    if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
+    if (quotas.read.hasQuotas) await quotas.whenWithin(quotas.read, context)
     const reservation = await reserveResponse(context, VALUE_BYTES_MAX)
     const details = await this.#queries.describe(topic, partition, offset)
     assertAuthorized(context)
     resizeForSending(reservation, sizeOfRecord(details.record))
-    if (quotas.read.isUsed) quotas.read.spend(context, sizeOfRecord(details.record))
+    if (quotas.read.hasQuotas) quotas.read.spend(context, sizeOfRecord(details.record))
     return details
   }
 
@@ -304,7 +304,7 @@ export class FetchApi {
    */
   async fetchBatches(context: RequestContext, request: BatchRequest): Promise<BatchResponse> {
     const { read } = this.#options.quotas
-    if (!read.isUsed) return await this.#fetchAllowed(context, request)
+    if (!read.hasQuotas) return await this.#fetchAllowed(context, request)
     if (read.waitMs(context) === 0) {
       const maxBytes = Math.min(request.maxBytes, Math.floor(read.burstMax(context)))
       const response = await this.#fetchAllowed(context, { ...request, maxBytes })
@@ -341,29 +341,35 @@ export class FetchApi {
     const { access, internalTopics } = this.#options
     const { version } = access
     const authorizer = this.#authorizerFor('read', context)
-    const woken: BatchQuery[] = []
+    const wokenQueries: BatchQuery[] = []
     let wokenResponses: readonly PartitionBatches[] = []
-    const idle = request.idle && recordTakenPartitions(request.idle, woken)
+    const idle = request.idle && recordTakenPartitions(request.idle, wokenQueries)
     const partitions = await authorizer.serveAllowed(
       queries,
-      async (allowed, isPart, interruption) => {
-        const part = { ...request, queries: allowed, maxWaitMs: isPart ? 0 : request.maxWaitMs, idle }
+      async (allowed, hasDeniedQueries, interruption) => {
+        const allowedRequest = {
+          ...request,
+          queries: allowed,
+          maxWaitMs: hasDeniedQueries ? 0 : request.maxWaitMs,
+          idle,
+        }
         // Any ACL change may affect an idle partition, so it ends the wait. The next request re-authorizes them all.
         const interrupt = idle === undefined ? interruption : interruptionOf(context, () => access.version !== version)
-        const response = await this.#batches.fetch(context, part, interrupt)
+        const response = await this.#batches.fetch(context, allowedRequest, interrupt)
         release = response.release
         wokenResponses = response.partitions.slice(allowed.length)
         return response.partitions.slice(0, allowed.length)
       },
       (_, error) => failedBatches(error),
     )
-    if (woken.length === 0) return await internalTopics.present(context, queries, { partitions, release })
-    const checked = woken.map(({ topic }, index) => {
+    if (wokenQueries.length === 0)
+      return await internalTopics.translateResponse(context, queries, { partitions, release })
+    const authorizedResponses = wokenQueries.map(({ topic }, index) => {
       const refusal = authorizer.authorizationError(topic)
       return refusal === null ? wokenResponses[index]! : failedBatches(refusal)
     })
-    const all = { partitions: [...partitions, ...checked], release }
-    return await internalTopics.present(context, [...queries, ...woken], all)
+    const all = { partitions: [...partitions, ...authorizedResponses], release }
+    return await internalTopics.translateResponse(context, [...queries, ...wokenQueries], all)
   }
 
   /** Must be called when the broker stops. Completes waiting requests with the available records. */
@@ -421,7 +427,7 @@ function sizeOf(responses: readonly (readonly Uint8Array[])[]): number {
   return bytes
 }
 
-function refusedRecords({ topic, partition, offset }: RecordQuery, error: StratalogError): PartitionRecords {
+function deniedRecords({ topic, partition, offset }: RecordQuery, error: StratalogError): PartitionRecords {
   const bounds = { visibleEnd: 0, highWatermark: 0, logStartOffset: 0, leaderEpoch: 0 }
   return { topic, partition, nextOffset: offset ?? -1, ...bounds, error, records: [] }
 }

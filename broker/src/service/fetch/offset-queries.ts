@@ -72,7 +72,7 @@ export class OffsetQueries {
   async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetResponse[]> {
     const responses: OffsetResponse[] = []
     for await (const group of runInBatches(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, (query) =>
-      this.#offset(query),
+      this.#lookUpOffset(query),
     )) {
       responses.push(...group)
     }
@@ -84,7 +84,7 @@ export class OffsetQueries {
     const responses: SplitResponse[] = []
     let splitCount = 0
     for await (const group of runInBatches(queries, SPLIT_QUERIES_MAX, CONCURRENT_SPLIT_QUERIES, (query) =>
-      this.#splits(query),
+      this.#planPartitionSplits(query),
     )) {
       for (const { splits } of group) splitCount += splits?.length ?? 0
       if (splitCount > SPLITS_MAX) {
@@ -95,7 +95,7 @@ export class OffsetQueries {
     return responses
   }
 
-  async #offset(query: OffsetQuery): Promise<OffsetResponse> {
+  async #lookUpOffset(query: OffsetQuery): Promise<OffsetResponse> {
     const { topic, partition } = query
     try {
       const found = this.#servingPartition(topic, partition)
@@ -107,7 +107,7 @@ export class OffsetQueries {
     }
   }
 
-  async #splits(query: SplitQuery): Promise<SplitResponse> {
+  async #planPartitionSplits(query: SplitQuery): Promise<SplitResponse> {
     const { topic, partition, topicId, targetBytes } = query
     try {
       const found = this.#servingPartition(topic, partition, topicId)
@@ -135,7 +135,7 @@ export class OffsetQueries {
   }
 }
 
-/** Runs the queries a few at a time. */
+/** Runs the queries `concurrency` at a time. Errors: INVALID_REQUEST if there are more than `countMax`. */
 async function* runInBatches<Query, Result>(
   queries: readonly Query[],
   countMax: number,

@@ -62,13 +62,15 @@ export class PartitionFetch {
   #position: number
   #chunks: readonly Buffer[] = []
   #bytes = 0
+  /** The byte limit of the current read. */
   #allowedBytes = 0
   /** Whether the partition's part of the response is full. */
   #isFull = false
   /** The last read found nothing, and nothing has changed since. */
   #isCaughtUp = false
   #aborted: readonly AbortedTransaction[] = []
-  #found: RecordRead | null = null
+  /** The result, memory and memory charge of the current read, kept from {@link read} until {@link accept}. */
+  #readResult: RecordRead | null = null
   #memory: PooledMemory | null = null
   #charge: ReadCharge | null = null
   /** The pooled memory that backs the chunks. */
@@ -88,28 +90,29 @@ export class PartitionFetch {
     this.#position = query.offset
     this.#partition = isStratalogError(found) ? null : found
     this.#error = isStratalogError(found) ? errorOf(found) : null
-    this.#checkForFault()
+    this.#checkForError()
     this.#readReplica = this.#error === null ? (this.#partition!.selectReplica?.(query.offset) ?? null) : null
   }
 
   /** Whether validating the client's offset needs an asynchronous check. */
   get needsCheck(): boolean {
-    if (this.#partition === null || this.isOver) return false
+    if (this.#partition === null || this.needsImmediateResponse) return false
     const { start, end } = this.#partition.records.range()
     return this.#position < start || this.#position > end || this.#query.lastEpoch >= 0
   }
 
-  /** Whether the response must be sent immediately. */
-  get isOver(): boolean {
+  /** Whether the partition has an error, a divergence or a redirect, so that the response must be sent immediately. */
+  get needsImmediateResponse(): boolean {
     return this.#error !== null || this.#divergence !== null || this.#readReplica !== null
   }
 
   /** Whether a read may return data. */
   get hasMore(): boolean {
-    const mayRead = !this.isOver && !this.#isFull && !this.#isCaughtUp
+    const mayRead = !this.needsImmediateResponse && !this.#isFull && !this.#isCaughtUp
     return mayRead && this.#partition!.records.hasRecordsAt(this.#position, this.#query.isolation)
   }
 
+  /** Validates the client's offset and last epoch, and records an error or a divergence. */
   async check(): Promise<void> {
     const { offset, lastEpoch } = this.#query
     const { records } = this.#partition!
@@ -139,11 +142,11 @@ export class PartitionFetch {
     this.#charge = charge
     const options = { isolation: this.#query.isolation, memory: this.#memory, admission: charge }
     try {
-      this.#found = await this.#partition!.records.read(this.#position, this.#allowedBytes, options)
+      this.#readResult = await this.#partition!.records.read(this.#position, this.#allowedBytes, options)
     } catch (error) {
       // Data that was already read is sent, and the next request gets the error.
       if (this.#bytes === 0) this.#error = this.#errorOf(error)
-      this.#found = null
+      this.#readResult = null
     }
   }
 
@@ -153,10 +156,10 @@ export class PartitionFetch {
    * @returns the bytes added; null if the data does not fit or its memory was refused.
    */
   accept(isFirst: boolean): number | null {
-    const found = this.#found
+    const found = this.#readResult
     const memory = this.#memory!
     const charge = this.#charge!
-    this.#found = null
+    this.#readResult = null
     this.#memory = null
     this.#charge = null
     const fits = found === null || found.sizeBytes <= this.#allowedBytes || isFirst
@@ -176,7 +179,7 @@ export class PartitionFetch {
     this.#chunks = this.#bytes === 0 ? found.chunks : [...this.#chunks, ...found.chunks]
     if (found.aborted.length > 0) this.#addAborted(found.aborted)
     this.#bytes += found.sizeBytes
-    this.#partition!.traffic.read(found.sizeBytes)
+    this.#partition!.traffic.recordRead(found.sizeBytes)
     this.#isFull = this.#bytes >= this.#maxBytes
     return found.sizeBytes
   }
@@ -189,8 +192,8 @@ export class PartitionFetch {
     if (this.#partition === null) return () => {}
     return this.#partition.onAdvance(() => {
       this.#isCaughtUp = false
-      if (this.#bytes === 0) this.#checkForFault()
-      if (this.isOver || this.hasMore) listener()
+      if (this.#bytes === 0) this.#checkForError()
+      if (this.needsImmediateResponse || this.hasMore) listener()
     })
   }
 
@@ -220,7 +223,7 @@ export class PartitionFetch {
     this.#aborted = [...this.#aborted, ...added].sort((left, right) => left.firstOffset - right.firstOffset)
   }
 
-  #checkForFault(): void {
+  #checkForError(): void {
     if (this.#partition === null || this.#error !== null) return
     const fault = this.#partition.records.fault(this.#query.leaderEpoch)
     if (fault !== null) this.#error = this.#errorOf(fault)

@@ -56,6 +56,7 @@ export interface FetchPosition extends NamedPartition {
 export interface ReadPermission {
   /** Returns an error if the client is not, or no longer, authorized; otherwise null. */
   readonly refusal: () => StratalogError | null
+  /** Registers a listener that is called when the client loses the permission. */
   readonly onLost: Interruption
 }
 
@@ -138,14 +139,14 @@ export class PartitionReader {
    * @returns a function that removes the listener.
    */
   onAdvance(listener: () => void): () => void {
-    const stopAdvances = this.#partition.onAdvance(() => {
+    const stopWatchingPartition = this.#partition.onAdvance(() => {
       this.#isCaughtUp = false
       listener()
     })
-    const stopLosses = this.#permission.onLost(listener)
+    const stopWatchingPermission = this.#permission.onLost(listener)
     return () => {
-      stopAdvances()
-      stopLosses()
+      stopWatchingPartition()
+      stopWatchingPermission()
     }
   }
 
@@ -168,21 +169,21 @@ export class PartitionReader {
     }
   }
 
-  /** Moves to the start or end of the log, or to a time in ms since 1970. Errors: those of the partition. */
+  /** Moves to the start or end of the log, or to a time in ms since 1970. Errors: any error from the partition. */
   async seek(to: 'earliest' | 'latest' | number): Promise<void> {
     const { logStartOffset, visibleEnd } = this.bounds()
     if (typeof to !== 'number') {
       this.position = to === 'earliest' ? logStartOffset : visibleEnd
       return
     }
-    const unavailable = this.#unavailable()
+    const unavailable = this.#unavailableError()
     if (unavailable !== null) throw unavailable
     this.position = (await this.#partition.offsetForTimestamp(to))?.offset ?? visibleEnd
   }
 
   /**
-   * Reads whole committed batches and advances the position. Returns null if there are none or `admission` refuses; the
-   * position may still have advanced over control batches. Errors: those of the partition.
+   * Reads whole committed batches and advances the position. Returns null if there are none or `admission` denies the
+   * memory; the position may still have advanced over control batches. Errors: any error from the partition.
    */
   async read(
     bytesMax: number,
@@ -200,14 +201,14 @@ export class PartitionReader {
       bytes = read.bytes
       if (bytes !== null) {
         this.#limit?.spend(bytes.length)
-        this.#partition.traffic.read(bytes.length)
+        this.#partition.traffic.recordRead(bytes.length)
       }
       this.#isCaughtUp = bytes === null && read.nextOffset === this.position && admission?.isRefused !== true
       this.position = read.nextOffset
       return bytes
     } finally {
       this.#isReading = false
-      if (this.isReplay) this.#throttle.ended(bytes?.length ?? 0)
+      if (this.isReplay) this.#throttle.replayEnded(bytes?.length ?? 0)
       else this.#throttle.liveEnded()
     }
   }
@@ -217,13 +218,13 @@ export class PartitionReader {
    * the log start has passed the position.
    */
   fault(): StratalogError | null {
-    const unavailable = this.#permission.refusal() ?? this.#unavailable()
+    const unavailable = this.#permission.refusal() ?? this.#unavailableError()
     if (unavailable !== null) return unavailable
     this.position = this.#partition.resumeOffset(this.position)
     const bounds = this.bounds()
     if (this.position >= bounds.logStartOffset) return null
     if (this.#follower !== null) return this.#follower.rangeFault(this.position)
-    return this.#outOfRange(
+    return this.#outOfRangeError(
       bounds,
       'retention',
       'it was deleted, by retention or on request, because the reader was too slow',
@@ -232,7 +233,7 @@ export class PartitionReader {
 
   /** The error that prevents reading from the requested start position, or null. */
   startFault(): StratalogError | null {
-    const unavailable = this.#unavailable()
+    const unavailable = this.#unavailableError()
     if (unavailable !== null) return unavailable
     if (this.#follower !== null) return this.#follower.rangeFault(this.position)
     // Check the epoch before the range, because a deposed leader that is unaware of its successor must not reject
@@ -243,13 +244,13 @@ export class PartitionReader {
     this.position = this.#partition.resumeOffset(this.position)
     const bounds = this.bounds()
     if (this.position < bounds.logStartOffset) {
-      return this.#outOfRange(bounds, 'below-log-start', 'the log begins later: older records were deleted')
+      return this.#outOfRangeError(bounds, 'below-log-start', 'the log begins later: older records were deleted')
     }
     // A reader that has skipped a control batch is beyond the visible end, but at most at the high watermark.
     if (this.position <= Math.max(bounds.visibleEnd, bounds.highWatermark)) return null
     // A replica may be behind the leader, so an offset beyond its end is not out of range.
-    if (anyReplica || this.position <= bounds.logEndOffset) return this.#notCommittedYet(bounds)
-    return this.#outOfRange(bounds, 'beyond-end', 'the log ends before it')
+    if (anyReplica || this.position <= bounds.logEndOffset) return this.#notCommittedError(bounds)
+    return this.#outOfRangeError(bounds, 'beyond-end', 'the log ends before it')
   }
 
   #readBatches(...args: Parameters<ReadBatches>): ReturnType<ReadBatches> {
@@ -258,26 +259,30 @@ export class PartitionReader {
   }
 
   #assertPermitted(): void {
-    const refusal = this.#permission.refusal()
-    if (refusal !== null) throw refusal
+    const error = this.#permission.refusal()
+    if (error !== null) throw error
   }
 
-  #unavailable(): StratalogError | null {
+  #unavailableError(): StratalogError | null {
     if (this.#follower !== null) return this.#follower.fault()
     const state = this.#start.anyReplica ? this.#partition.anyReplicaState() : this.#partition.state()
     return state.kind === 'unavailable' ? state.error : null
   }
 
-  #notCommittedYet({ highWatermark }: PartitionBounds): StratalogError {
+  #notCommittedError({ highWatermark }: PartitionBounds): StratalogError {
     const { topic, partition } = this.#start
     const text = `offset ${this.position} of ${topic}-${partition} is not known to be committed yet; the high watermark is ${highWatermark}`
     return new StratalogError('OFFSET_NOT_AVAILABLE', text, { topic, partition })
   }
 
-  #outOfRange({ logStartOffset, visibleEnd }: PartitionBounds, reason: string, because: string): StratalogError {
+  #outOfRangeError(
+    { logStartOffset, visibleEnd }: PartitionBounds,
+    reason: string,
+    explanation: string,
+  ): StratalogError {
     const { topic, partition } = this.#start
     const { position } = this
-    const text = `offset ${position} of ${topic}-${partition} does not exist: ${because}; it has ${logStartOffset} to ${visibleEnd} (exclusive)`
+    const text = `offset ${position} of ${topic}-${partition} does not exist: ${explanation}; it has ${logStartOffset} to ${visibleEnd} (exclusive)`
     const metadata = { offset: `${position}`, logStartOffset: `${logStartOffset}`, visibleEnd: `${visibleEnd}`, reason }
     return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, metadata })
   }

@@ -21,14 +21,14 @@ export class ReadLimit {
 
   /** The maximum size of one read. */
   get readBytesMax(): number {
-    return this.#meters.isUsed
+    return this.#meters.hasQuotas
       ? Math.max(1, Math.floor(this.#meters.burstMax(this.#client) * BURST_FRACTION_PER_READ))
       : Number.POSITIVE_INFINITY
   }
 
   /** Whether a read is allowed now. If not, `wake` is called when it is time to retry. */
   mayRead(wake: () => void): boolean {
-    const waitMs = this.#meters.isUsed ? this.#meters.waitMs(this.#client) : 0
+    const waitMs = this.#meters.hasQuotas ? this.#meters.waitMs(this.#client) : 0
     if (waitMs === 0) return true
     if (!this.#isWaiting) {
       this.#isWaiting = true
@@ -41,6 +41,6 @@ export class ReadLimit {
   }
 
   spend(bytes: number): void {
-    if (this.#meters.isUsed) this.#meters.spend(this.#client, bytes)
+    if (this.#meters.hasQuotas) this.#meters.spend(this.#client, bytes)
   }
 }

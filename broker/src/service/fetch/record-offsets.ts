@@ -35,6 +35,7 @@ export interface RecordOffset {
 }
 
 export interface EpochEndQuery extends EpochAwareQuery {
+  /** The leader epoch whose end offset is requested. */
   readonly epoch: number
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { bytesOf, open, REPLAY } from '../../testing/clients/fetch-stream.ts'
 
 test('a replay is sent in small pieces, and no faster than the limit', async () => {
-  const { partition, request, settle, passTime } = open({ replayBytesPerSecond: 1_000_000 })
+  const { partition, request, settle, advanceClock } = open({ replayBytesPerSecond: 1_000_000 })
   partition('a', 10_000).batchBytes = 1_000
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 8e6, readClass: REPLAY }] })
   const first = await settle()
@@ -16,14 +16,14 @@ test('a replay is sent in small pieces, and no faster than the limit', async () 
   assert.equal(bytesOf(await settle()), 0)
   let sent = bytesOf(first)
   for (let ms = 0; ms < 2_000; ms += 10) {
-    passTime(10)
+    advanceClock(10)
     sent += bytesOf(await settle())
   }
   assert.ok(sent > 1_900_000 && sent < 2_500_000, `${sent} bytes in 2 seconds`)
 })
 
 test('a replay waits for live reads in flight, but not indefinitely', async () => {
-  const { partition, request, settle, passTime } = open()
+  const { partition, request, settle, advanceClock } = open()
   const live = partition('live', 10)
   const old = partition('old', 10)
   let release = (): void => undefined
@@ -40,7 +40,7 @@ test('a replay waits for live reads in flight, but not indefinitely', async () =
   request({ starts: [{ handle: 2, topic: 'old', offset: 0, creditBytes: 500, readClass: REPLAY }] })
   await settle()
   assert.equal(old.readCount, 0)
-  passTime(50)
+  advanceClock(50)
   assert.equal(bytesOf(await settle()), 500, 'one read of history goes anyway')
   request({ credits: [{ handle: 2, bytes: 500 }] })
   assert.equal(bytesOf(await settle()), 0)
@@ -49,7 +49,7 @@ test('a replay waits for live reads in flight, but not indefinitely', async () =
 })
 
 test('the lower replay limit applies only while the broker has writes', async () => {
-  const { partition, request, settle, passTime, clock } = open({ besideLiveBytesPerSecond: 1_000_000 })
+  const { partition, request, settle, advanceClock, clock } = open({ besideLiveBytesPerSecond: 1_000_000 })
   partition('a', 100_000).batchBytes = 1_000
   let handle = 0
   const sentIn = async (ms: number, isWriting: boolean): Promise<number> => {
@@ -59,7 +59,7 @@ test('the lower replay limit applies only while the broker has writes', async ()
       if (passedMs % 500 === 0) {
         request({ starts: [{ handle: ++handle, topic: 'a', offset: 0, creditBytes: 4e6, readClass: REPLAY }] })
       }
-      passTime(10)
+      advanceClock(10)
       sent += bytesOf(await settle())
       if (passedMs % 500 === 490) request({ stops: [{ handle }] })
     }
@@ -71,12 +71,12 @@ test('the lower replay limit applies only while the broker has writes', async ()
   // The last write is noticed only by the next read.
   await sentIn(10, false)
   request({ stops: [{ handle }] })
-  passTime(1_000)
+  advanceClock(1_000)
   assert.equal(await sentIn(1_000, false), 8_000_000)
 })
 
 test('a replay that is stopped, or whose call ends, blocks no other', async () => {
-  const { partition, request, settle, passTime, call } = open({ replayBytesPerSecond: 1_000 })
+  const { partition, request, settle, advanceClock, call } = open({ replayBytesPerSecond: 1_000 })
   const log = partition('a', 1_000)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
   assert.equal(bytesOf(await settle()), 100_000, 'the first read overdraws')
@@ -84,7 +84,7 @@ test('a replay that is stopped, or whose call ends, blocks no other', async () =
   await settle()
   request({ stops: [{ handle: 2 }] })
   await settle()
-  passTime(200_000)
+  advanceClock(200_000)
   assert.equal(bytesOf(await settle()), 0)
   request({ starts: [{ handle: 3, topic: 'a', offset: 0, creditBytes: 1e5, readClass: REPLAY }] })
   assert.equal(bytesOf(await settle()), 100_000)
@@ -92,7 +92,7 @@ test('a replay that is stopped, or whose call ends, blocks no other', async () =
   await settle()
   const { readCount } = log
   call.disconnect()
-  passTime(200_000)
+  advanceClock(200_000)
   await settle()
   assert.equal(log.readCount, readCount)
 })

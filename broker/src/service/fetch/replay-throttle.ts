@@ -4,7 +4,7 @@
  * return data.
  *
  * ```
- *  client ─ tryBegin ─> true: reads, then `ended`
+ *  client ─ tryBegin ─> true: reads, then `replayEnded`
  *                   └─> false: waits; is woken when a read ends, the limit allows one, or no live read is in flight
  * ```
  * Replay reads wait while any live read is in flight, as happens when live readers lag and read from files. After
@@ -14,7 +14,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { TokenBucket } from '../../runtime/token-bucket.ts'
 
 /** Concurrent replay reads: one reading from disk, one being sent. */
-const READS_MAX = 2
+const CONCURRENT_READS_MAX = 2
 /** Maximum bytes per read. The limit during live work is lower, so that one read barely delays the event loop. */
 const READ_BYTES_MAX = 256 * 1024
 const BUSY_READ_BYTES_MAX = 64 * 1024
@@ -25,7 +25,7 @@ const BUSY_PERIOD_MS = 1000
 export interface ReplayThrottleOptions {
   readonly rate: TokenBucket
   /** The limit while there is live work. */
-  readonly rateBesideLive: TokenBucket
+  readonly rateDuringLiveWork: TokenBucket
   /** A counter that increases with every write, whether it comes from a client or from replication. */
   readonly writeCount: () => number
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
@@ -85,19 +85,19 @@ export class ReplayThrottle {
   }
 
   /** Records the end of a replay read. */
-  ended(bytes: number): void {
-    const { rate, rateBesideLive } = this.#options
+  replayEnded(bytes: number): void {
+    const { rate, rateDuringLiveWork } = this.#options
     this.#replayCount--
     rate.spend(bytes)
-    if (this.#hasLiveWork()) rateBesideLive.spend(bytes)
+    if (this.#hasLiveWork()) rateDuringLiveWork.spend(bytes)
     this.#wakeAll()
   }
 
   /** The minimum time to wait; null = until another read ends. */
   #delayMs(): number | null {
-    const { rate, rateBesideLive, clock } = this.#options
-    if (this.#replayCount >= READS_MAX) return null
-    const delayMs = Math.max(rate.delayMs, this.#hasLiveWork() ? rateBesideLive.delayMs : 0)
+    const { rate, rateDuringLiveWork, clock } = this.#options
+    if (this.#replayCount >= CONCURRENT_READS_MAX) return null
+    const delayMs = Math.max(rate.delayMs, this.#hasLiveWork() ? rateDuringLiveWork.delayMs : 0)
     if (delayMs > 0) return delayMs
     if (this.#liveCount === 0) return 0
     const nowMs = clock.nowMs()

@@ -50,7 +50,7 @@ export type { GroupSummary, MemberIdentity } from '../../coordinator/consumer-gr
 export type { OffsetResult, TopicPartitions } from './group-topics.ts'
 export type { NamedOffset } from './offset-commits.ts'
 
-/** See `GroupDescription`. */
+/** A group whose assignment the coordinator computes (KIP-848). For the fields, see `GroupDescription`. */
 export interface CoordinatedGroup extends Pick<GroupDescription, 'groupId' | 'state' | 'groupEpoch' | 'assignor'> {
   readonly members: readonly CoordinatedMember[]
 }
@@ -66,12 +66,12 @@ export type SyncRequest = ClassicSync
 
 export interface ClassicGroupApiOptions {
   readonly coordinator: GroupCoordinator
-  readonly positions: Pick<LogPositions, 'ask'>
+  readonly positions: Pick<LogPositions, 'query'>
   readonly authorizer: GroupAuthorizer
 }
 
 /** Maximum length of the client id prefix in a member id. The prefix is only informational. */
-const NAME_CHARS_MAX = 200
+const MEMBER_ID_PREFIX_CHARS_MAX = 200
 
 export class ClassicGroupApi {
   readonly #options: ClassicGroupApiOptions
@@ -80,11 +80,11 @@ export class ClassicGroupApi {
     this.#options = options
   }
 
-  /** Waits until all members have joined. Errors: MEMBER_ID_REQUIRED with `memberId`, and others. */
+  /** Waits until all members have joined. A MEMBER_ID_REQUIRED error carries the new id as `memberId`. */
   async join(context: RequestContext, request: JoinRequest): Promise<JoinResponse> {
     const { clientId, connection, signal } = context
     this.#options.authorizer.assert(context, 'read', request.groupId)
-    const newMemberId = `${(request.instanceId ?? clientId).slice(0, NAME_CHARS_MAX)}-${randomUUID()}`
+    const newMemberId = `${(request.instanceId ?? clientId).slice(0, MEMBER_ID_PREFIX_CHARS_MAX)}-${randomUUID()}`
     const join = { ...request, newMemberId, clientId, address: connection.clientAddress }
     return await this.#options.coordinator.join(join, (listener) => {
       if (signal.aborted) listener()
@@ -118,23 +118,23 @@ export class ClassicGroupApi {
    * Commits offsets, which may move forward or back. Returns one result per offset, in order.
    *
    * @param identity null for a commit from outside the group.
-   * @param join adds the group to the transaction that commits the offsets, and returns the transaction's id; null =
-   * commit immediately.
+   * @param joinTransaction adds the group to the transaction that commits the offsets, and returns the transaction's
+   * id; null = commit immediately.
    */
   async commitOffsets(
     context: RequestContext,
     groupId: string,
     identity: ClassicIdentity | null,
     offsets: readonly NamedOffset[],
-    join: (() => Promise<TransactionId>) | null = null,
+    joinTransaction: (() => Promise<TransactionId>) | null = null,
   ): Promise<readonly OffsetResult[]> {
     const { coordinator, authorizer } = this.#options
     authorizer.assert(context, 'read', groupId)
-    const divided = await authorizer.divide(context, 'read', offsets)
+    const divided = await authorizer.splitByAuthorization(context, 'read', offsets)
     return await commitAllowed(coordinator.topics, offsets, divided, async (commits) => {
       if (commits.length === 0) return []
       const committed = await resultOrError(async () => {
-        const transaction = (await join?.()) ?? null
+        const transaction = (await joinTransaction?.()) ?? null
         return await coordinator.run(groupId, (shard, nowMs) => {
           return shard.classic.commit(groupId, identity, commits, nowMs, transaction)
         })
@@ -150,46 +150,46 @@ export class ClassicGroupApi {
    * an offset is reported as the visible end, so that the client computes a lag of 0.
    *
    * @param partitions null = all that the group has committed.
-   * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
+   * @param requireStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
    */
   async fetchOffsets(
     context: RequestContext,
     groupId: string,
     member: MemberIdentity | null,
     partitions: readonly TopicPartitions[] | null,
-    isStable: boolean,
+    requireStable: boolean,
   ): Promise<readonly OffsetResult[]> {
     const { coordinator, positions, authorizer } = this.#options
     authorizer.assert(context, 'describe', groupId)
-    const { allowed, refused } = await authorizer.divide(context, 'describe', partitions ?? [])
+    const { allowed, refused } = await authorizer.splitByAuthorization(context, 'describe', partitions ?? [])
     const { topics } = coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions === null ? null : found
-    const all = await coordinator.run(groupId, (shard) => shard.classic.fetch(groupId, member, wanted, isStable))
+    const all = await coordinator.run(groupId, (shard) => shard.classic.fetch(groupId, member, wanted, requireStable))
     const isVisible = ({ topicId }: { readonly topicId: string }): boolean =>
       authorizer.isVisible(context, { topicId: Buffer.from(topicId, 'hex') })
     const offsets = wanted === null ? all.filter(isVisible) : all
     const committed = offsets.filter(({ offset }) => offset >= 0)
-    const ends = await positions.ask(
+    const ends = await positions.query(
       committed.map(({ topicId, partition }) => ({ topicId, partition, offset: null, timestampMs: null })),
     )
     const endOf = new Map(committed.map((each, i) => [each, ends[i] ?? null]))
-    const shown = offsets.map((each) => {
+    const results = offsets.map((each) => {
       const end = endOf.get(each) ?? null
       const isPastVisibleEnd = end !== null && each.offset > end.visibleEnd && each.offset <= (end.highWatermark ?? -1)
       return offsetResult(isPastVisibleEnd ? { ...each, offset: end.visibleEnd } : each, topics)
     })
-    return [...shown, ...unknown, ...refusedOffsets(refused)]
+    return [...results, ...unknown, ...refusedOffsets(refused)]
   }
 
   /** The groups that this broker coordinates. Errors: COORDINATOR_LOAD_IN_PROGRESS. */
   list(context: RequestContext): readonly GroupSummary[] {
     const { coordinator, authorizer } = this.#options
     if (coordinator.loadingPartitions().length > 0) throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
-    return authorizer.visible(context, coordinator.list())
+    return authorizer.filterVisible(context, coordinator.list())
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, also if it is not a classic group; those of the coordinator. */
+  /** Errors: GROUP_ID_NOT_FOUND, also if it is not a classic group; any error from the coordinator. */
   async describe(context: RequestContext, groupId: string): Promise<ClassicDescription> {
     this.#options.authorizer.assert(context, 'describe', groupId)
     return await this.#options.coordinator.read(groupId, (shard) => shard.classic.describe(groupId))

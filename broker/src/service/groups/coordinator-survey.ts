@@ -3,8 +3,8 @@
  *
  * Invariant: each partition of the offsets topic is either covered by exactly one response or named by an error. The
  * leader table alone does not ensure that, because a broker that has just lost a partition, or is still loading it,
- * responds without its groups. So each broker is asked for its terms before and after the query. Its response covers
- * only the partitions whose term is the same both times.
+ * responds without its groups. So each broker is asked for its terms (the partitions that it coordinates, with their
+ * leader epochs) before and after the query. Its response covers only the partitions whose term is the same both times.
  */
 import * as v from '@badrap/valita'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -32,7 +32,7 @@ export interface CoordinatorSurveyOptions {
 }
 
 export interface Survey<Group> {
-  /** By group id. */
+  /** Sorted by group id. */
   readonly groups: readonly Group[]
   /** Errors that may have left groups out. */
   readonly errors: readonly StratalogError[]

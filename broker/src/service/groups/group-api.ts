@@ -53,7 +53,7 @@ export interface GroupHeartbeat
     HeartbeatRequest,
     'groupId' | 'memberId' | 'memberEpoch' | 'instanceId' | 'subscription' | 'changes' | 'isKafka'
   > {
-  /** Null = unchanged. */
+  /** The partitions that the member owns; null = unchanged. */
   readonly owned: NamedAssignment | null
   readonly stalls: ReadonlyArray<Omit<Stall, 'topicId'> & Pick<TopicName, 'topicId'>>
   /** Maximum time in ms that the response may wait for a change; 0 = no wait. */
@@ -78,7 +78,7 @@ export interface GroupApiOptions
 }
 
 export interface PartitionReaders {
-  /** By group id. */
+  /** Sorted by group id. */
   readonly readers: ReadonlyArray<{ readonly groupId: string; readonly committedOffset: number }>
   readonly problems: readonly StratalogError[]
 }
@@ -97,7 +97,7 @@ export class GroupApi {
   readonly #options: GroupApiOptions
   readonly #resets: OffsetResets
   readonly #authorizer: GroupAuthorizer
-  readonly #stable: StableOffsets
+  readonly #stableOffsets: StableOffsets
 
   constructor(context: BrokerContext, options: GroupApiOptions) {
     this.#brokerId = context.brokerId
@@ -108,7 +108,7 @@ export class GroupApi {
     this.locator = new GroupLocator(context, { ...options, positions })
     this.#resets = new OffsetResets(coordinator, this.locator, positions)
     this.#authorizer = new GroupAuthorizer(options)
-    this.#stable = new StableOffsets(context.clock)
+    this.#stableOffsets = new StableOffsets(context.clock)
     const parts = { locator: this.locator, resets: this.#resets, authorizer: this.#authorizer }
     this.changes = new GroupChanges({ ...options, ...parts, requests: context.requests })
     this.classic = new ClassicGroupApi({ coordinator, positions, authorizer: this.#authorizer })
@@ -152,7 +152,10 @@ export class GroupApi {
     return {
       memberEpoch: response.memberEpoch,
       heartbeatIntervalMs: response.heartbeatIntervalMs,
-      assignment: assignment === null ? null : this.#visible(context, namedAssignment(assignment, coordinator.topics)),
+      assignment:
+        assignment === null
+          ? null
+          : this.#withoutHiddenTopics(context, namedAssignment(assignment, coordinator.topics)),
     }
   }
 
@@ -172,26 +175,28 @@ export class GroupApi {
     commits: readonly GroupCommit[],
   ): Promise<readonly (readonly OffsetResult[] | StratalogError)[]> {
     const { coordinator } = this.#options
-    const refusals = commits.map(({ groupId }) => this.#commitError(context, groupId))
-    const allowed = commits.filter((_, index) => refusals[index] === null)
-    const { refused } = await this.#authorizer.divide(
+    const groupErrors = commits.map(({ groupId }) => this.#commitError(context, groupId))
+    const allowed = commits.filter((_, index) => groupErrors[index] === null)
+    const { refused } = await this.#authorizer.splitByAuthorization(
       context,
       'read',
       allowed.flatMap(({ offsets }) => offsets),
     )
     const commit = ({ groupId, member, offsets, transaction }: GroupCommit): Promise<readonly OffsetResult[]> => {
       const divided = { allowed: refused.size === 0 ? offsets : offsets.filter((each) => !refused.has(each)), refused }
-      return commitAllowed(coordinator.topics, offsets, divided, (own) =>
-        this.#run(context, groupId, (shard, nowMs) => shard.offsets.commit(groupId, member, own, nowMs, transaction)),
+      return commitAllowed(coordinator.topics, offsets, divided, (allowedCommits) =>
+        this.#run(context, groupId, (shard, nowMs) =>
+          shard.offsets.commit(groupId, member, allowedCommits, nowMs, transaction),
+        ),
       )
     }
-    const run = () => commits.map((each, index) => refusals[index] ?? commit(each))
+    const run = () => commits.map((each, index) => groupErrors[index] ?? commit(each))
     const pendingResults = commits.length === 1 ? run() : coordinator.batched(run)
     return await Promise.all(pendingResults.map((pending) => resultOrError(() => pending)))
   }
 
   /**
-   * See {@link StableOffsets}.
+   * Returns committed offsets, waiting for any open transaction that may still change them; see {@link StableOffsets}.
    * @param partitions empty = all that the group has committed.
    */
   async fetchOffsets(
@@ -202,16 +207,19 @@ export class GroupApi {
   ): Promise<readonly OffsetResult[]> {
     throwIfError(checkOptionalGroupId(groupId))
     this.#authorizer.assert(context, 'describe', groupId)
-    const { allowed, refused } = await this.#authorizer.divide(context, 'describe', partitions)
+    const { allowed, refused } = await this.#authorizer.splitByAuthorization(context, 'describe', partitions)
     const { topics } = this.#options.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions.length === 0 ? null : found
     const fetch: ShardCommand<readonly CommittedOffset[]> = (shard) =>
       shard.offsets.fetch(groupId, member, wanted, true)
-    const offsets = await this.#stable.fetch(context, groupId, fetch, (command) => this.#run(context, groupId, command))
+    const offsets = await this.#stableOffsets.fetch(context, groupId, fetch, (command) =>
+      this.#run(context, groupId, command),
+    )
     const results = offsets.map((each) => offsetResult(each, topics))
-    const shown = wanted === null ? results.filter((each) => this.#authorizer.isVisible(context, each)) : results
-    return [...shown, ...unknown, ...refusedOffsets(refused)]
+    const visibleResults =
+      wanted === null ? results.filter((each) => this.#authorizer.isVisible(context, each)) : results
+    return [...visibleResults, ...unknown, ...refusedOffsets(refused)]
   }
 
   /**
@@ -230,7 +238,7 @@ export class GroupApi {
     }
     throwIfError(checkGroupId(groupId))
     this.#authorizer.assert(context, 'delete', groupId)
-    const { allowed, refused } = await this.#authorizer.divide(context, 'read', partitions)
+    const { allowed, refused } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
     const { topics } = this.#options.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const offsets = await this.#run(context, groupId, (shard, nowMs) => {
@@ -245,15 +253,16 @@ export class GroupApi {
     throwIfError(checkGroupId(groupId))
     this.#authorizer.assert(context, 'read', groupId)
     if (to.kind === 'group') this.#authorizer.assert(context, 'describe', to.groupId)
-    const { allowed, refused } = await this.#authorizer.divide(context, 'read', partitions)
-    const refusals = refusedOffsets(refused).map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))
+    const { allowed, refused } = await this.#authorizer.splitByAuthorization(context, 'read', partitions)
+    const deniedResults = refusedOffsets(refused).map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))
     // An empty list would mean all partitions with a committed offset.
-    if (allowed.length === 0 && partitions.length > 0) return refusals
-    const readRefusal = (topicId: string): StratalogError | null => this.#authorizer.readRefusal(context, topicId)
-    const reset = this.#resets.reset({ ...request, partitions: allowed }, readRefusal)
+    if (allowed.length === 0 && partitions.length > 0) return deniedResults
+    const readDenialOf = (topicId: string): StratalogError | null =>
+      this.#authorizer.readAuthorizationError(context, topicId)
+    const reset = this.#resets.reset({ ...request, partitions: allowed }, readDenialOf)
     const results = await this.withCoordinator(context, groupId, reset)
     if (!request.dryRun) this.locator.invalidateProgress()
-    return [...results.filter((each) => this.#authorizer.isVisible(context, each)), ...refusals]
+    return [...results.filter((each) => this.#authorizer.isVisible(context, each)), ...deniedResults]
   }
 
   /** @param keepsSettings see GroupShard.deleteGroup. */
@@ -267,7 +276,7 @@ export class GroupApi {
   async list(context: RequestContext, states: ReadonlySet<GroupStateName | null> | null): Promise<GroupList> {
     const { groups, errors } = await this.locator.list()
     const wanted = groups.filter(({ state }) => states?.has(state) ?? true)
-    return { groups: this.#authorizer.visible(context, wanted), errors }
+    return { groups: this.#authorizer.filterVisible(context, wanted), errors }
   }
 
   /** The number of rebalances on this broker since it started. */
@@ -290,7 +299,7 @@ export class GroupApi {
     const { groups, errors } = await this.locator.listProgress()
     const { access } = this.#options
     const isVisible = (topic: string): boolean => access.allows(context, 'describe', 'topic', topic)
-    const visible = this.#authorizer.visible(context, groups)
+    const visible = this.#authorizer.filterVisible(context, groups)
     return { groups: access.isEnforced ? visible.map((each) => visiblePart(each, isVisible)) : visible, errors }
   }
 
@@ -302,12 +311,13 @@ export class GroupApi {
     const { groups, errors } = await this.listProgress(context)
     const readers: PartitionReaders['readers'][number][] = []
     const problems = [...errors]
-    const reading = groups.filter(({ topics }) => topics.some((each) => each.topic === topic))
-    await runBounded(reading, CONCURRENT_REQUESTS, async ({ groupId }) => {
+    const groupsOfTopic = groups.filter(({ topics }) => topics.some((each) => each.topic === topic))
+    await runBounded(groupsOfTopic, CONCURRENT_REQUESTS, async ({ groupId }) => {
       try {
         const offsets = await this.locator.offsetsOf(groupId)
-        const own = offsets.find((each) => each.topic === topic && each.partition === partition)
-        if (own !== undefined && own.offset >= 0) readers.push({ groupId, committedOffset: own.offset })
+        const committed = offsets.find((each) => each.topic === topic && each.partition === partition)
+        if (committed !== undefined && committed.offset >= 0)
+          readers.push({ groupId, committedOffset: committed.offset })
       } catch (error) {
         if (!isStratalogError(error)) throw error
         problems.push(error)
@@ -317,8 +327,8 @@ export class GroupApi {
   }
 
   /**
-   * Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED; those of {@link
-   * GroupAuthorizer.assertVisible}.
+   * Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE, GROUP_AUTHORIZATION_FAILED, and any error from
+   * {@link GroupAuthorizer.assertVisible}.
    */
   async describe(context: RequestContext, groupId: string): Promise<GroupDetails> {
     throwIfError(checkOptionalGroupId(groupId))
@@ -333,7 +343,7 @@ export class GroupApi {
    * Called before the broker stops. Waiting heartbeats fail with SHUTTING_DOWN, and waiting offset requests complete.
    */
   endWaits(): void {
-    this.#stable.endWaits()
+    this.#stableOffsets.endWaits()
     this.#options.coordinator.endParking()
   }
 
@@ -341,7 +351,7 @@ export class GroupApi {
    * Removes the topics that the member may not describe, which a pattern subscription can match. Their partitions are
    * not reassigned to other members, so they stay unread.
    */
-  #visible(context: RequestContext, { partitions }: NamedAssignment): NamedAssignment {
+  #withoutHiddenTopics(context: RequestContext, { partitions }: NamedAssignment): NamedAssignment {
     return { partitions: partitions.filter((topic) => this.#authorizer.isVisible(context, topic)) }
   }
 
@@ -351,9 +361,9 @@ export class GroupApi {
     try {
       this.#authorizer.assert(context, 'read', groupId)
       return null
-    } catch (refusal) {
-      if (!isStratalogError(refusal)) throw refusal
-      return refusal
+    } catch (denial) {
+      if (!isStratalogError(denial)) throw denial
+      return denial
     }
   }
 
@@ -393,8 +403,8 @@ export class GroupApi {
 }
 
 /**
- * Requires a topic id, which members know from their assignment. Does not check that the topic or its partitions still
- * exist, because stale ones are harmless.
+ * Converts a member's owned partitions to the coordinator's form. Requires a topic id, which members know from their
+ * assignment. Does not check that the topic or its partitions still exist, because stale ones are harmless.
  */
 function ownedPartitions({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
   if (topicId.length === 16) return [hexOf(topicId), partitions]

@@ -10,7 +10,7 @@ export interface GroupChange {
   readonly groupId: string
   /** Partitions by topic id; empty when the group is deleted. */
   readonly partitions: ReadonlyArray<readonly [topicId: string, partitions: readonly number[]]>
-  /** Only for `reset`. */
+  /** The target of a `reset`; null for other kinds. */
   readonly to: ResetTarget | null
   readonly dryRun: boolean
 }

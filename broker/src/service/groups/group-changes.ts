@@ -35,7 +35,7 @@ export interface SelectedTopic {
 export interface OffsetChange {
   readonly topic: string
   readonly partition: number
-  /** Null = none. */
+  /** The committed offset before the change; null if there was none. */
   readonly fromOffset: number | null
   readonly toOffset: number | null
   /** The error that left the partition's offset unchanged. */
@@ -58,15 +58,15 @@ export class GroupChanges {
     })
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, GROUP_NOT_EMPTY; GROUP_AUTHORIZATION_FAILED; those of the coordinator. */
+  /** Errors: GROUP_ID_NOT_FOUND, GROUP_NOT_EMPTY; GROUP_AUTHORIZATION_FAILED; any error from the coordinator. */
   async delete(context: RequestContext, groupId: string): Promise<void> {
-    this.#check(context, 'delete', groupId)
+    this.#validateAndAuthorize(context, 'delete', groupId)
     await this.#forward({ kind: 'delete', groupId, partitions: [], to: null, dryRun: false })
   }
 
   /** Errors: as {@link delete}; UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED, GROUP_SUBSCRIBED_TO_TOPIC. */
   async deleteOffsets(context: RequestContext, groupId: string, topic: SelectedTopic): Promise<void> {
-    this.#check(context, 'delete', groupId)
+    this.#validateAndAuthorize(context, 'delete', groupId)
     const partitions = await this.#resolvePartitions(context, [topic])
     const results = await this.#forward({ kind: 'delete-offsets', groupId, partitions, to: null, dryRun: false })
     const failed = results.find(({ error }) => error !== null)
@@ -84,8 +84,8 @@ export class GroupChanges {
     to: ResetTarget,
     dryRun: boolean,
   ): Promise<readonly OffsetChange[]> {
-    this.#check(context, 'read', groupId)
-    if (to.kind === 'group') this.#check(context, 'describe', to.groupId)
+    this.#validateAndAuthorize(context, 'read', groupId)
+    if (to.kind === 'group') this.#validateAndAuthorize(context, 'describe', to.groupId)
     if (topics !== null) {
       const partitions = await this.#resolvePartitions(context, topics)
       return (await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })).map((each) =>
@@ -94,18 +94,18 @@ export class GroupChanges {
     }
     const committed = await this.#committedPartitions(to.kind === 'group' ? [groupId, to.groupId] : [groupId])
     const { authorizer } = this.#options
-    const partitions = committed.filter(([id]) => authorizer.readRefusal(context, id) === null)
+    const partitions = committed.filter(([id]) => authorizer.readAuthorizationError(context, id) === null)
     const results =
       partitions.length === 0 ? [] : await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })
-    const refused = committed.flatMap(([id, list]) => {
-      const refusal = authorizer.readRefusal(context, id)
-      const isReported = refusal !== null && authorizer.isVisible(context, { topicId: Buffer.from(id, 'hex') })
-      return isReported ? list.map((partition) => resultOf(id, partition, -1, -1, refusal)) : []
+    const deniedResults = committed.flatMap(([id, list]) => {
+      const denial = authorizer.readAuthorizationError(context, id)
+      const isReported = denial !== null && authorizer.isVisible(context, { topicId: Buffer.from(id, 'hex') })
+      return isReported ? list.map((partition) => resultOf(id, partition, -1, -1, denial)) : []
     })
-    return [...results, ...refused].map((each) => this.#changeOf(each))
+    return [...results, ...deniedResults].map((each) => this.#changeOf(each))
   }
 
-  #check(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
+  #validateAndAuthorize(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
     const error = checkOptionalGroupId(groupId)
     if (error !== null) throw error
     this.#options.authorizer.assert(context, operation, groupId)

@@ -20,7 +20,7 @@ import type { LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { type NamedAssignment, namedAssignment, type TopicName } from './group-topics.ts'
 
 export interface GroupList {
-  /** By group id. */
+  /** Sorted by group id. */
   readonly groups: ReadonlyArray<GroupSummary & { readonly coordinatorId: number }>
   /** One error per coordinator that did not respond; its groups are missing. */
   readonly errors: readonly StratalogError[]
@@ -69,11 +69,11 @@ interface OwnedPartition {
   readonly committed: CommittedOffset | null
 }
 
-/** Errors: GROUP_ID_NOT_FOUND, INVALID_GROUP_ID; NOT_COORDINATOR and others of the coordinator. */
+/** Errors: GROUP_ID_NOT_FOUND, INVALID_GROUP_ID; any error from the coordinator, such as NOT_COORDINATOR. */
 export async function describeGroup(
   groupId: string,
   coordinator: GroupCoordinator,
-  logPositions: Pick<LogPositions, 'ask'>,
+  logPositions: Pick<LogPositions, 'query'>,
   clock: Clock,
 ): Promise<GroupDetails> {
   const group = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
@@ -81,7 +81,7 @@ export async function describeGroup(
   const heartbeatIntervalMs = group.heartbeatIntervalMs ?? coordinator.heartbeatIntervalMs
   const nameOf = (topicId: string): string => topics.byId.get(topicId)?.name ?? topicId
   const partitions = partitionsOf(group, nameOf)
-  const found = await logPositions.ask(
+  const found = await logPositions.query(
     partitions.map(({ topicId, partition, committed }) => {
       const offset = committed === null || committed.offset < 0 ? null : committed.offset
       return { topicId, partition, offset, timestampMs: null }
@@ -179,7 +179,7 @@ function partitionDetails(
   }
 }
 
-/** Counts only readable records, not those removed by retention or DeleteRecords. */
+/** A partition's lag. It counts only readable records, not those removed by retention or DeleteRecords. */
 function lagOf(
   committed: CommittedOffset | null,
   position: LogPosition | null,

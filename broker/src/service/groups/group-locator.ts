@@ -41,7 +41,7 @@ export interface CoordinatorPartitionLeader extends PartitionLeader {
 }
 
 export interface GroupProgressList {
-  /** By group id. */
+  /** Sorted by group id. */
   readonly groups: readonly GroupProgress[]
   /** Errors that may have left groups out. */
   readonly errors: readonly StratalogError[]
@@ -71,8 +71,8 @@ export class GroupLocator {
     const terms = (): readonly Term[] =>
       coordinator.activePartitions().map((each) => [each, coordinator.activeAt(each).epoch])
     this.survey = new CoordinatorSurvey({ leaders: () => this.#leaders(), terms, requests, clock })
-    requests.serve(LIST_GROUPS, () => this.#ownGroups())
-    requests.serve(GROUP_PROGRESS, () => this.progress.own())
+    requests.serve(LIST_GROUPS, () => this.#listLocalGroups())
+    requests.serve(GROUP_PROGRESS, () => this.progress.localProgress())
     requests.serve(DESCRIBE_GROUP, (groupId) => this.#describe(groupId))
     requests.serve(GROUP_OFFSETS, async (groupId) => {
       const { offsets } = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
@@ -80,7 +80,7 @@ export class GroupLocator {
     })
   }
 
-  /** Null while the offsets topic does not exist. */
+  /** The group's partition of the offsets topic, and its leader; null while that topic does not exist. */
   locate(groupId: string): CoordinatorPartitionLeader | null {
     const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
     if (topic === undefined) return null
@@ -95,14 +95,15 @@ export class GroupLocator {
   }
 
   /**
-   * Waits until the group has a coordinator. Errors: COORDINATOR_NOT_AVAILABLE; those of creating the offsets topic.
+   * Waits until the group has a coordinator. Errors: COORDINATOR_NOT_AVAILABLE, and any error from creating the offsets
+   * topic.
    */
   async findCoordinator(groupId: string): Promise<CoordinatorPartitionLeader> {
     if (this.locate(groupId) === null) await this.#createOffsetsTopic()
     const hasCoordinator = (): boolean => (this.locate(groupId)?.leaderId ?? null) !== null
     await waitForCluster(this.#options.cluster, this.#context.clock, hasCoordinator, LEADERS_TIMEOUT_MS)
     const location = this.locate(groupId)
-    if (location === null || location.leaderId === null) throw notAvailable(location?.partition ?? null)
+    if (location === null || location.leaderId === null) throw noCoordinatorError(location?.partition ?? null)
     return location
   }
 
@@ -117,7 +118,7 @@ export class GroupLocator {
     return { groups, errors: errors.length > 0 ? errors : [...loading.values()].flat() }
   }
 
-  /** The lag of all groups, as fresh as the results of {@link GroupProgressReader.own}. */
+  /** The lag of all groups, as fresh as the results of {@link GroupProgressReader.localProgress}. */
   listProgress(): Promise<GroupProgressList> {
     if (this.#allProgress !== null) return this.#allProgress
     const pending: Promise<GroupProgressList> = this.survey
@@ -135,7 +136,7 @@ export class GroupLocator {
     this.progress.invalidate()
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; those of the coordinator and of the connection to it. */
+  /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; any error from the coordinator or its connection. */
   describe(groupId: string): Promise<GroupDetails> {
     return this.#requestFromCoordinator(groupId, DESCRIBE_GROUP)
   }
@@ -169,13 +170,13 @@ export class GroupLocator {
     }
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND while there are no groups at all, COORDINATOR_NOT_AVAILABLE. */
+  /** The coordinator's broker id. Errors: GROUP_ID_NOT_FOUND if no group exists at all, COORDINATOR_NOT_AVAILABLE. */
   coordinatorOf(groupId: string): number {
     const location = this.locate(groupId)
     if (location === null) {
       throw new StratalogError('GROUP_ID_NOT_FOUND', `there is no group ${JSON.stringify(groupId)}`)
     }
-    if (location.leaderId === null) throw notAvailable(location.partition)
+    if (location.leaderId === null) throw noCoordinatorError(location.partition)
     return location.leaderId
   }
 
@@ -183,7 +184,7 @@ export class GroupLocator {
     return await this.#context.requests.send(this.coordinatorOf(groupId), type, groupId)
   }
 
-  #ownGroups(): GroupList {
+  #listLocalGroups(): GroupList {
     const { coordinator, queueGroups } = this.#options
     const { brokerId: coordinatorId } = this.#context
     const workerCounts = queueGroups().workerCounts()
@@ -229,7 +230,7 @@ function summaryOf({
   return { groupId, state, memberCount }
 }
 
-function notAvailable(partition: number | null): StratalogError {
+function noCoordinatorError(partition: number | null): StratalogError {
   if (partition === null) return new StratalogError('COORDINATOR_NOT_AVAILABLE')
   const text = `${OFFSETS_TOPIC}-${partition}, which stores the group, has no leader at the moment`
   return new StratalogError('COORDINATOR_NOT_AVAILABLE', text, { topic: OFFSETS_TOPIC, partition })

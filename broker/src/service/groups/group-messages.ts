@@ -30,6 +30,6 @@ export function groupDetailsMessage(details: GroupDetails): stratalog.v1.Describ
 }
 
 export function offsetMessage(result: OffsetResult): stratalog.v1.CommittedOffset.$Properties {
-  const { error, ...rest } = result
-  return error === null ? rest : { ...rest, error: toErrorDetail(error) }
+  const { error, ...fields } = result
+  return error === null ? fields : { ...fields, error: toErrorDetail(error) }
 }

@@ -23,7 +23,7 @@ export interface RecordLocation {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** ms since 1970. */
+  /** The time since which the group has been at this record, in ms since 1970. */
   readonly sinceAtMs: number
 }
 
@@ -37,7 +37,7 @@ export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
   readonly isForQueues?: boolean | undefined
   readonly state: GroupStateName
   readonly memberCount: number
-  /** By name. */
+  /** Sorted by topic name. */
   readonly topics: readonly TopicLag[]
   /** Records that members have been processing for more than a few seconds, longest first. */
   readonly stalls: readonly GroupStall[]
@@ -51,7 +51,7 @@ export interface GroupProgressOptions {
   readonly coordinator: Pick<GroupCoordinator, 'positions' | 'topics' | 'actives'>
   /** Returns the progress of the queue groups. */
   readonly queueProgress: () => Promise<readonly GroupProgress[]>
-  readonly positions: Pick<LogPositions, 'ask'>
+  readonly positions: Pick<LogPositions, 'query'>
   readonly clock: Clock
 }
 
@@ -84,7 +84,7 @@ export class GroupProgressReader {
    * The groups that this broker coordinates, sorted by id. Cached for 3 s, or until the broker gains or loses an
    * offsets partition.
    */
-  own(): Promise<readonly GroupProgress[]> {
+  localProgress(): Promise<readonly GroupProgress[]> {
     const nowMs = this.#options.clock.monotonicMs()
     const terms = [...this.#options.coordinator.actives()]
     const isSame = terms.length === this.#terms.length && terms.every((term, i) => term === this.#terms[i])
@@ -104,8 +104,8 @@ export class GroupProgressReader {
   }
 
   async #read(): Promise<readonly GroupProgress[]> {
-    const both = await Promise.all([this.#readConsumerGroups(), this.#options.queueProgress()])
-    return both.flat().sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
+    const progressLists = await Promise.all([this.#readConsumerGroups(), this.#options.queueProgress()])
+    return progressLists.flat().sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
   }
 
   async #readConsumerGroups(): Promise<readonly GroupProgress[]> {
@@ -125,7 +125,7 @@ export class GroupProgressReader {
         queries.set(partitionKey({ topicId, partition }), { topicId, partition, offset: null, timestampMs: null })
       }
     }
-    const results = await this.#options.positions.ask([...queries.values()])
+    const results = await this.#options.positions.query([...queries.values()])
     return new Map([...queries.keys()].map((key, i) => [key, results[i] ?? null]))
   }
 
@@ -138,7 +138,7 @@ export class GroupProgressReader {
       if (known !== undefined) times.set(key, known)
       else if (missing.size < TIMESTAMP_READS_MAX) missing.set(key, { ...locationOf(each), timestampMs: null })
     }
-    const results = missing.size === 0 ? [] : await this.#options.positions.ask([...missing.values()])
+    const results = missing.size === 0 ? [] : await this.#options.positions.query([...missing.values()])
     for (const [i, key] of [...missing.keys()].entries()) {
       const result = results[i] ?? null
       if (result !== null) times.set(key, result.recordTimestampMs)
@@ -158,13 +158,13 @@ export class GroupProgressReader {
     const lagOf = (includesTopic: (topicId: string) => boolean): Pick<TopicLag, 'lagRecords' | 'lagMs'> => {
       if (!offsets.some((each) => includesTopic(each.topicId) && isKnown(each)))
         return { lagRecords: null, lagMs: null }
-      const late = lagging.filter(({ topicId }) => includesTopic(topicId))
-      const times = late.flatMap((each) => this.#recordTimes.get(recordKey(each)) ?? [])
-      const lagMs = late.length === 0 ? 0 : times.length === 0 ? null : Math.max(0, nowMs - least(times))
-      return { lagRecords: late.reduce((sum, { lagRecords }) => sum + lagRecords, 0), lagMs }
+      const laggingInTopics = lagging.filter(({ topicId }) => includesTopic(topicId))
+      const times = laggingInTopics.flatMap((each) => this.#recordTimes.get(recordKey(each)) ?? [])
+      const lagMs = laggingInTopics.length === 0 ? 0 : times.length === 0 ? null : Math.max(0, nowMs - minOf(times))
+      return { lagRecords: laggingInTopics.reduce((sum, { lagRecords }) => sum + lagRecords, 0), lagMs }
     }
-    const withTopicName = <Location extends Pick<GroupOffset, 'topicId'>>({ topicId, ...rest }: Location) => {
-      return { topic: nameOf(topicId), ...rest }
+    const withTopicName = <Location extends Pick<GroupOffset, 'topicId'>>({ topicId, ...fields }: Location) => {
+      return { topic: nameOf(topicId), ...fields }
     }
     return {
       groupId,
@@ -193,7 +193,7 @@ export class GroupProgressReader {
   }
 }
 
-/** Counts only records that can still be read. */
+/** The partitions in which a group has lag. Only records that can still be read count as lag. */
 function laggingPartitionsOf(
   { offsets }: GroupPosition,
   ends: ReadonlyMap<string, LogPosition | null>,
@@ -222,8 +222,8 @@ function recordKey(offset: GroupOffset): string {
   return `${partitionKey(offset)}-${offset.offset}`
 }
 
-/** Avoids spreading into `Math.min`, whose argument count is limited. */
-function least(values: readonly number[]): number {
+/** The smallest value. Avoids spreading into `Math.min`, whose argument count is limited. */
+function minOf(values: readonly number[]): number {
   return values.reduce((a, b) => Math.min(a, b))
 }
 

@@ -23,7 +23,7 @@ export interface TopicPartitions extends TopicName {
   readonly partitions: number[]
 }
 
-/** Wraps the partitions in a message, so that the field can be unset. */
+/** An assignment in the client form. It wraps the partitions in a message, so that a protobuf field can be unset. */
 export interface NamedAssignment {
   readonly partitions: TopicPartitions[]
 }
@@ -33,7 +33,7 @@ export interface OffsetResult extends TopicName, Omit<CommittedOffset, 'topicId'
 
 const TOPIC_ID_BYTES = 16
 
-/** Errors: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_REQUEST. */
+/** Returns the topic, or an error: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID or INVALID_REQUEST. */
 export function findTopic(topics: TopicCatalog, { topic, topicId }: TopicName): TopicSummary | StratalogError {
   if (topicId.length === 0) {
     const text = `there is no topic ${JSON.stringify(topic.slice(0, 300))}`

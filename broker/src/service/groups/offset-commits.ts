@@ -4,7 +4,7 @@ import type { Interruption } from '../../coordinator/consumer-groups/group-recor
 import type { CommittedOffset, MemberIdentity, OffsetCommit } from '../../coordinator/consumer-groups/group-types.ts'
 import { checkPartition, type TopicCatalog } from '../../coordinator/consumer-groups/topic-catalog.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
-import type { DividedTopics } from '../security/group-authorizer.ts'
+import type { TopicsByAuthorization } from '../security/group-authorizer.ts'
 import { failedOffset, findTopic, type OffsetResult, offsetResult } from './group-topics.ts'
 
 /** An offset to be committed. */
@@ -34,13 +34,13 @@ interface PlannedCommits {
 
 /**
  * Commits the offsets that the caller is authorized for.
- * @param divided the offsets, separated into allowed and denied.
+ * The third parameter is the same offsets, separated into allowed and denied ones.
  * @returns one result per offset, in order.
  */
 export async function commitAllowed(
   topics: TopicCatalog,
   offsets: readonly NamedOffset[],
-  { allowed, refused }: DividedTopics<NamedOffset>,
+  { allowed, refused }: TopicsByAuthorization<NamedOffset>,
   commit: (commits: readonly OffsetCommit[]) => Promise<readonly CommittedOffset[]>,
 ): Promise<readonly OffsetResult[]> {
   const { commits, resultsOf } = planCommits(topics, allowed)

@@ -53,12 +53,12 @@ interface PlannedReset extends PartitionId {
 export class OffsetResets {
   readonly #coordinator: GroupCoordinator
   readonly #locator: Pick<GroupLocator, 'offsetsOf'>
-  readonly #positions: Pick<LogPositions, 'ask'>
+  readonly #positions: Pick<LogPositions, 'query'>
 
   constructor(
     coordinator: GroupCoordinator,
     locator: Pick<GroupLocator, 'offsetsOf'>,
-    positions: Pick<LogPositions, 'ask'>,
+    positions: Pick<LogPositions, 'query'>,
   ) {
     this.#coordinator = coordinator
     this.#locator = locator
@@ -66,32 +66,32 @@ export class OffsetResets {
   }
 
   /**
-   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND for the other group; those of the
-   * coordinator.
-   * @param refusalOf returns an error if the caller may not commit offsets for a topic; otherwise null.
+   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND if the group to copy offsets from
+   * does not exist; any error from the coordinator.
+   * @param denialOf returns an error if the caller may not commit offsets for a topic; otherwise null.
    */
   async reset(
     { groupId, partitions: named, to, dryRun }: ResetOffsets,
-    refusalOf: (topicId: string) => StratalogError | null,
+    denialOf: (topicId: string) => StratalogError | null,
   ): Promise<readonly OffsetResetResult[]> {
     const current = await this.#coordinator.run(groupId, (shard) => {
       return shard.offsets.checkResettable(groupId) ?? shard.offsets.fetch(groupId, null, null)
     })
     checkTarget(to)
-    const others = to.kind === 'group' ? await this.#offsetsOf(to.groupId) : new Map<string, PartitionOffset>()
+    const sourceOffsets = to.kind === 'group' ? await this.#offsetsOf(to.groupId) : new Map<string, PartitionOffset>()
     const { topics } = this.#coordinator
     const { found, unknown } = findPartitions(topics, named)
-    const chosen = named.length > 0 ? found : partitionsOf([...current, ...others.values()])
+    const chosen = named.length > 0 ? found : partitionsOf([...current, ...sourceOffsets.values()])
     const partitions = [...chosen].flatMap(([topicId, list]) => list.map((partition) => ({ topicId, partition })))
     const timestampMs = to.kind === 'timestamp' ? to.timestampMs : null
-    const positions = await this.#positions.ask(partitions.map((each) => ({ ...each, offset: null, timestampMs })))
+    const positions = await this.#positions.query(partitions.map((each) => ({ ...each, offset: null, timestampMs })))
     const committed = new Map(current.map((each) => [keyOf(each), each.offset]))
     const plan = partitions.map((each, i): PlannedReset => {
       const from = committed.get(keyOf(each)) ?? -1
-      const where = { topic: topics.byId.get(each.topicId)?.name ?? each.topicId, partition: each.partition }
-      const other = others.get(keyOf(each))?.offset ?? -1
-      const refusal = refusalOf(each.topicId)
-      return { ...each, from, to: refusal ?? targetOffset(to, where, from, other, positions[i] ?? null) }
+      const topicPartition = { topic: topics.byId.get(each.topicId)?.name ?? each.topicId, partition: each.partition }
+      const sourceOffset = sourceOffsets.get(keyOf(each))?.offset ?? -1
+      const denial = denialOf(each.topicId)
+      return { ...each, from, to: denial ?? targetOffset(to, topicPartition, from, sourceOffset, positions[i] ?? null) }
     })
     const errors = dryRun ? new Map<string, StratalogError>() : await this.#commit(groupId, plan)
     const results = plan.map(({ topicId, partition, from, to: offset }): OffsetResetResult => {
@@ -134,24 +134,26 @@ function partitionsOf(partitions: readonly PartitionId[]): Assignment {
 }
 
 /**
+ * Returns the offset to reset a partition to, or an error.
  * @param from the group's committed offset; -1 = none.
- * @param other the other group's committed offset; -1 = none.
+ * @param sourceOffset the committed offset of the group that `target` names; -1 = none.
  */
 function targetOffset(
   target: ResetTarget,
-  where: { readonly topic: string; readonly partition: number },
+  topicPartition: { readonly topic: string; readonly partition: number },
   from: number,
-  other: number,
+  sourceOffset: number,
   position: LogPosition | null,
 ): number | StratalogError {
-  const name = `${where.topic}-${where.partition}`
-  if (position === null) return new StratalogError('LEADER_NOT_AVAILABLE', `no leader of ${name} responds`, where)
+  const name = `${topicPartition.topic}-${topicPartition.partition}`
+  if (position === null)
+    return new StratalogError('LEADER_NOT_AVAILABLE', `no leader of ${name} responds`, topicPartition)
   const { logStartOffset, visibleEnd } = position
   const inRange = (offset: number): number | StratalogError => {
     if (offset >= logStartOffset && offset <= visibleEnd) return offset
     const text = `offset ${offset} of ${name} is out of range: the partition has ${logStartOffset} to ${visibleEnd}`
     const metadata = { offset: String(offset), logStartOffset: String(logStartOffset), visibleEnd: String(visibleEnd) }
-    return new StratalogError('OFFSET_OUT_OF_RANGE', text, { ...where, metadata })
+    return new StratalogError('OFFSET_OUT_OF_RANGE', text, { ...topicPartition, metadata })
   }
   switch (target.kind) {
     case 'earliest':
@@ -163,11 +165,19 @@ function targetOffset(
     case 'timestamp':
       return position.offsetForTimestamp ?? visibleEnd
     case 'group':
-      if (other >= 0) return inRange(other)
-      return new StratalogError('INVALID_REQUEST', `group ${target.groupId} has committed nothing for ${name}`, where)
+      if (sourceOffset >= 0) return inRange(sourceOffset)
+      return new StratalogError(
+        'INVALID_REQUEST',
+        `group ${target.groupId} has committed nothing for ${name}`,
+        topicPartition,
+      )
     case 'shift':
       if (from >= 0) return Math.min(visibleEnd, Math.max(logStartOffset, from + target.by))
-      return new StratalogError('INVALID_REQUEST', `nothing is committed for ${name} that could be shifted`, where)
+      return new StratalogError(
+        'INVALID_REQUEST',
+        `nothing is committed for ${name} that could be shifted`,
+        topicPartition,
+      )
   }
 }
 

@@ -62,7 +62,7 @@ function withStateName<Message extends { state?: stratalog.v1.GroupState | null 
   return Object.assign(message, { state: groupStateName(message.state ?? 0) ?? 'reconciling' })
 }
 
-/** Release 0.1.0 has only one kind of group, and omits the field. */
+/** Fills in the protocol type and classic state, which release 0.1.0 omits because it has only one kind of group. */
 function withKind(group: stratalog.v1.GroupListing): object {
   const { protocolType, classicState } = group
   return Object.assign(group, { protocolType: protocolType || 'consumer', classicState: classicState || null })

@@ -5,7 +5,7 @@ import type { GroupCoordinatorPartition } from '../../coordinator/group-host/gro
 import type { Outcome } from '../../coordinator/transactions/transaction-types.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
-import { active, codeOf, commit, openReplica, TOPIC_ID } from '../../testing/offsets-partition.ts'
+import { active, commit, errorCodeOf, openReplica, TOPIC_ID } from '../../testing/offsets-partition.ts'
 import { StableOffsets } from './stable-offsets.ts'
 
 const PARTITIONS = new Map([[TOPIC_ID, [0]]])
@@ -49,7 +49,7 @@ function watch(offsets: Promise<readonly CommittedOffset[]>): { answer: number |
       watched.answer = first!.error?.code ?? first!.offset
     },
     async () => {
-      watched.answer = await codeOf(offsets)
+      watched.answer = await errorCodeOf(offsets)
     },
   )
   return watched

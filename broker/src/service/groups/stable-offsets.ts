@@ -13,7 +13,7 @@ type Offsets = readonly CommittedOffset[]
 /** The fraction of the client's deadline that the response may wait. The rest is left for sending it. */
 const MAX_WAIT_FRACTION = 0.9
 const WAIT_MS_MAX = 60_000
-/** Polling interval, because there is no notification when the coordinator loses its term. */
+/** Polling interval, because there is no notification when this broker stops being the coordinator. */
 const POLL_INTERVAL_MS = 1000
 
 export class StableOffsets {
@@ -26,7 +26,7 @@ export class StableOffsets {
   }
 
   /**
-   * Offsets that do not become stable in time get the error UNSTABLE_OFFSET_COMMIT. Errors: those of `run`.
+   * Offsets that do not become stable in time get the error UNSTABLE_OFFSET_COMMIT. Errors: any error from `run`.
    *
    * @param fetch the command that reads the offsets and marks unstable ones with that error.
    * @param run executes a command on the coordinator.
@@ -41,18 +41,19 @@ export class StableOffsets {
     const requestedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * MAX_WAIT_FRACTION
     const endMs = this.#clock.monotonicMs() + Math.min(WAIT_MS_MAX, requestedMs)
     for (;;) {
-      const end = withResolvers<void>()
+      const transactionEnded = withResolvers<void>()
       let stopListening = (): void => undefined
       const offsets = await run((shard, nowMs) => {
         const fetched = fetch(shard, nowMs)
         if (!(fetched instanceof StratalogError) && fetched.response.some(isUnstable)) {
-          stopListening = shard.offsets.onStagedEnd(groupId, end.resolve)
+          stopListening = shard.offsets.onStagedEnd(groupId, transactionEnded.resolve)
         }
         return fetched
       })
-      const leftMs = endMs - this.#clock.monotonicMs()
-      const isDone = !offsets.some(isUnstable) || leftMs <= 0 || this.#isEnding || context.signal.aborted
-      if (!isDone) await this.#pause(end.promise, Math.ceil(Math.min(leftMs, POLL_INTERVAL_MS)), context.signal)
+      const remainingMs = endMs - this.#clock.monotonicMs()
+      const isDone = !offsets.some(isUnstable) || remainingMs <= 0 || this.#isEnding || context.signal.aborted
+      if (!isDone)
+        await this.#pause(transactionEnded.promise, Math.ceil(Math.min(remainingMs, POLL_INTERVAL_MS)), context.signal)
       stopListening()
       if (isDone) return offsets
     }

@@ -5,13 +5,13 @@
 import { counted } from '@stratalog/proto'
 import { isCorrupt } from '../../cluster/broker-report.ts'
 import type { BrokerStatus, UnservedReplica } from '../../cluster/cluster-types.ts'
-import { brokersNamed, capitalised, joined } from '../format-text.ts'
+import { capitalised, formatBrokerIds, joinNames } from '../format-text.ts'
 import { type Impact, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
-const PARTITION_PROBLEMS = 'stratalog partition list --problems'
-const BROKER_LIST = 'stratalog broker list'
-const NO_CONTROLLER = 'topics, settings and cluster membership cannot be changed'
+const PARTITION_PROBLEMS_COMMAND = 'stratalog partition list --problems'
+const BROKER_LIST_COMMAND = 'stratalog broker list'
+const NO_CONTROLLER_EFFECT = 'topics, settings and cluster membership cannot be changed'
 
 export function brokerProblems(brokers: readonly BrokerStatus[], causes: PartitionCauses): Problem[] {
   const up = brokers.filter((broker) => !isDown(broker))
@@ -36,23 +36,23 @@ export function lossTimes(brokers: readonly BrokerStatus[]): ReadonlyMap<number,
 
 function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Problem {
   const { brokerIds, leaderless, lacking, stopsController } = outage
-  const known = brokerIds.flatMap((id) => times.get(id) ?? [])
-  const subject = brokersNamed(brokerIds)
-  const isOne = brokerIds.length === 1
-  const cause = `${subject} ${isOne ? 'is' : 'are'} unreachable`
-  const back = isOne ? 'it is back' : 'enough of them are back'
-  const further = `${leaderless > 0 ? 'A further ' : ''}${counted(lacking, 'partition')}`
+  const knownLossTimes = brokerIds.flatMap((id) => times.get(id) ?? [])
+  const subject = formatBrokerIds(brokerIds)
+  const isSingular = brokerIds.length === 1
+  const cause = `${subject} ${isSingular ? 'is' : 'are'} unreachable`
+  const recoveryText = isSingular ? 'it is back' : 'enough of them are back'
+  const underReplicatedText = `${leaderless > 0 ? 'A further ' : ''}${counted(lacking, 'partition')}`
   const common = {
     // The problem started when the last of these brokers was lost.
-    sinceAtMs: known.length === brokerIds.length ? Math.max(...known) : null,
-    place: isOne ? { brokerId: brokerIds[0]! } : {},
-    command: BROKER_LIST,
+    sinceAtMs: knownLossTimes.length === brokerIds.length ? Math.max(...knownLossTimes) : null,
+    place: isSingular ? { brokerId: brokerIds[0]! } : {},
+    command: BROKER_LIST_COMMAND,
   }
   const sentences = [
-    ...(leaderless > 0 ? [`These partitions are unavailable for reads and writes until ${back}.`] : []),
-    ...(stopsController ? [`Without an active controller ${NO_CONTROLLER}.`] : []),
+    ...(leaderless > 0 ? [`These partitions are unavailable for reads and writes until ${recoveryText}.`] : []),
+    ...(stopsController ? [`Without an active controller ${NO_CONTROLLER_EFFECT}.`] : []),
     ...(lacking > 0
-      ? [`${further} ${lacking === 1 ? 'has' : 'have'} fewer replicas, and can be written and read.`]
+      ? [`${underReplicatedText} ${lacking === 1 ? 'has' : 'have'} fewer replicas, and can be written and read.`]
       : []),
   ]
   if (sentences.length === 0) sentences.push('All partitions are fully replicated.')
@@ -75,29 +75,37 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
   const place = { brokerId }
   if (damagedCount > 0) {
     const [first] = damaged
-    const isLost = leaderless > 0
+    const hasLeaderlessPartitions = leaderless > 0
     const title =
       damagedCount === 1 && first !== undefined
         ? `The replica of ${first.topic}-${first.partition} on broker ${brokerId} is not served${corruptionText(damaged, 1)}`
         : `${counted(damagedCount, 'replica')} on broker ${brokerId} are not served${corruptionText(damaged, damagedCount)}`
-    const meaning = isLost
+    const impactText = hasLeaderlessPartitions
       ? `${counted(leaderless, 'partition')} can be neither written nor read as a result.`
       : 'Other brokers serve these partitions.'
     problems.push({
       kind: 'damaged-replicas',
-      severity: isLost ? 'urgent' : 'warning',
+      severity: hasLeaderlessPartitions ? 'urgent' : 'warning',
       title,
-      text: `${meaning}${first === undefined ? '' : ` ${sentenceOf(first.reason)}`}`,
+      text: `${impactText}${first === undefined ? '' : ` ${sentenceOf(first.reason)}`}`,
       sinceAtMs: null,
       place: damagedCount === 1 && first ? { ...place, topic: first.topic, partition: first.partition } : place,
-      command: PARTITION_PROBLEMS,
+      command: PARTITION_PROBLEMS_COMMAND,
     })
   }
   if (rebuild !== null) {
     const title = `Broker ${brokerId} is rebuilding its replicas`
-    const meaning = `Until it is done, ${counted(lacking, 'partition')} ${lacking === 1 ? 'has' : 'have'} fewer replicas.`
-    const text = `${sentenceOf(rebuild)} ${meaning}`
-    problems.push({ kind: 'broker', severity: 'warning', title, text, sinceAtMs: null, place, command: BROKER_LIST })
+    const impactText = `Until it is done, ${counted(lacking, 'partition')} ${lacking === 1 ? 'has' : 'have'} fewer replicas.`
+    const text = `${sentenceOf(rebuild)} ${impactText}`
+    problems.push({
+      kind: 'broker',
+      severity: 'warning',
+      title,
+      text,
+      sinceAtMs: null,
+      place,
+      command: BROKER_LIST_COMMAND,
+    })
   }
   return problems
 }
@@ -111,7 +119,7 @@ function corruptionText(listed: readonly UnservedReplica[], count: number): stri
   if (corrupt.length === 0) return ''
   if (count === 1) return ' because of corruption or data loss'
   const names = corrupt.map(({ topic, partition }) => `${topic}-${partition}`)
-  return `, ${joined(names, 3)} because of corruption or data loss`
+  return `, ${joinNames(names, 3)} because of corruption or data loss`
 }
 
 /** Other problems that brokers report, deduplicated, each with the brokers that report it. */
@@ -120,19 +128,19 @@ function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
   for (const { brokerId, report } of brokers) {
     const { health, problems = [] } = report ?? {}
     // Release 0.1.0 reports only plain sentences, including one for each affected partition.
-    const messages = health?.others ?? (problems.length === 0 ? [] : [joined(problems, 3)])
+    const messages = health?.others ?? (problems.length === 0 ? [] : [joinNames(problems, 3)])
     for (const text of messages) byText.set(text, [...(byText.get(text) ?? []), brokerId])
   }
   return Array.from(byText, ([message, ids]): Problem => {
-    const [head = message, ...rest] = message.split(': ')
+    const [head = message, ...detailParts] = message.split(': ')
     return {
       kind: 'broker',
       severity: 'warning',
-      title: `${capitalised(brokersNamed(ids))}: ${head}`,
-      text: rest.length === 0 ? 'See the broker log for details.' : sentenceOf(rest.join(': ')),
+      title: `${capitalised(formatBrokerIds(ids))}: ${head}`,
+      text: detailParts.length === 0 ? 'See the broker log for details.' : sentenceOf(detailParts.join(': ')),
       sinceAtMs: null,
       place: ids.length === 1 ? { brokerId: ids[0]! } : {},
-      command: BROKER_LIST,
+      command: BROKER_LIST_COMMAND,
     }
   })
 }
@@ -143,21 +151,21 @@ function unexplainedProblems({
   hasControllerOrOutage,
 }: PartitionCauses): Problem[] {
   const problems: Problem[] = []
-  const common = { sinceAtMs: null, command: PARTITION_PROBLEMS }
+  const common = { sinceAtMs: null, command: PARTITION_PROBLEMS_COMMAND }
   const [first] = unexplainedLeaderless
   if (first !== undefined) {
     const { topic, partition } = first
-    const isOne = unexplainedLeaderless.length === 1
-    const title = isOne
+    const isSingular = unexplainedLeaderless.length === 1
+    const title = isSingular
       ? `Partition ${topic}-${partition} has no leader`
       : `${counted(unexplainedLeaderless.length, 'partition')} have no leader`
-    const text = `${isOne ? 'It is' : 'They are'} unavailable for reads and writes. The brokers are up, so an election is in progress. If this persists, check the broker logs.`
-    const place = isOne ? { topic, partition } : {}
+    const text = `${isSingular ? 'It is' : 'They are'} unavailable for reads and writes. The brokers are up, so an election is in progress. If this persists, check the broker logs.`
+    const place = isSingular ? { topic, partition } : {}
     problems.push({ kind: 'leaderless-partitions', severity: 'urgent', title, text, place, ...common })
   }
   if (!hasControllerOrOutage) {
     const title = 'The cluster has no active controller'
-    const text = `Until one is elected, ${NO_CONTROLLER}. Records can still be written and read.`
+    const text = `Until one is elected, ${NO_CONTROLLER_EFFECT}. Records can still be written and read.`
     const command = 'stratalog cluster quorum'
     problems.push({ kind: 'no-controller', severity: 'urgent', title, text, place: {}, ...common, command })
   }

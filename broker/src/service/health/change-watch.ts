@@ -64,7 +64,7 @@ export class ChangeWatch {
       stopTicking()
       stopListening()
     }
-    this.#compare()
+    this.#detectLocalChanges()
     void this.#poll()
   }
 
@@ -78,7 +78,7 @@ export class ChangeWatch {
     this.#ticks++
     if (this.#hasChanged) {
       this.#hasChanged = false
-      this.#notify(this.#compare())
+      this.#notify(this.#detectLocalChanges())
       // Check for problems immediately when a broker is lost.
       void this.#poll()
     } else if (this.#ticks % POLL_EVERY_TICKS === 0) {
@@ -87,7 +87,7 @@ export class ChangeWatch {
   }
 
   /** Finds the changes that can be detected locally, without peer requests. */
-  #compare(): ChangedPart[] {
+  #detectLocalChanges(): ChangedPart[] {
     const { image, liveness, controllerId } = this.#options
     const { topicsByName } = image()
     const brokers = JSON.stringify([controllerId(), ...liveness()])

@@ -30,7 +30,10 @@ export class ClusterHealth {
     this.#options = options
   }
 
-  /** Must be called before {@link find}, concurrently with the other queries. Never rejects. */
+  /**
+   * Fetches the groups' progress. Must complete before {@link find}; run it concurrently with the broker and partition
+   * queries. Never rejects.
+   */
   async refreshGroups(): Promise<void> {
     const { clock, groups } = this.#options
     await new Promise<void>((resolve) => {
@@ -50,6 +53,6 @@ export class ClusterHealth {
     const { clock, controllers, hostOf } = this.#options
     const nowMs = clock.nowMs()
     const snapshot = { brokers, partitions, groups: this.#groups, controllers: controllers(), hostOf, nowMs }
-    return this.#times.complete(findProblems(snapshot), nowMs)
+    return this.#times.addStartTimes(findProblems(snapshot), nowMs)
   }
 }

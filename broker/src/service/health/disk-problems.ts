@@ -1,7 +1,7 @@
 /** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
 import { counted } from '@stratalog/proto'
 import type { BrokerStatus, DiskSpaceForecast } from '../../cluster/cluster-types.ts'
-import { brokersNamed, formatRoughDuration, sizeText } from '../format-text.ts'
+import { formatBrokerIds, formatRoughDuration, sizeText } from '../format-text.ts'
 import { hasFullDisk, type Impact } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
@@ -12,7 +12,7 @@ const FULL_SOON_MS = 24 * 3_600_000
  * difference is expected because they measure at different moments.
  */
 const FREE_TOLERANCE = 0.01
-const TOPIC_LIST = 'stratalog topic list'
+const TOPIC_LIST_COMMAND = 'stratalog topic list'
 
 /**
  * @param brokers the brokers that responded.
@@ -42,8 +42,8 @@ function shareDisk(a: BrokerStatus, b: BrokerStatus, hostOf: (brokerId: number) 
   const [one, other] = [a.report?.disk, b.report?.disk]
   if (one === undefined || other === undefined || one.totalBytes !== other.totalBytes) return false
   const host = hostOf(a.brokerId)
-  const apartBytes = Math.abs(one.freeBytes - other.freeBytes)
-  return host !== null && host === hostOf(b.brokerId) && apartBytes <= one.totalBytes * FREE_TOLERANCE
+  const differenceBytes = Math.abs(one.freeBytes - other.freeBytes)
+  return host !== null && host === hostOf(b.brokerId) && differenceBytes <= one.totalBytes * FREE_TOLERANCE
 }
 
 function problemsOfDisk(
@@ -57,37 +57,41 @@ function problemsOfDisk(
   const [blocked, lacking] = [sumOf('blocked'), sumOf('lacking')]
   const forecasts = diskBrokers.flatMap(({ report }) => report?.health?.room ?? [])
   const space = diskBrokers[0]?.report?.disk
-  const free = space === undefined ? '' : `It has ${sizeText(space.freeBytes)} of ${sizeText(space.totalBytes)} free. `
-  const disk = `The disk of ${brokersNamed(ids)}`
+  const freeText =
+    space === undefined ? '' : `It has ${sizeText(space.freeBytes)} of ${sizeText(space.totalBytes)} free. `
+  const disk = `The disk of ${formatBrokerIds(ids)}`
   const common = {
     place: ids.length === 1 ? { brokerId: ids[0]! } : {},
-    command: TOPIC_LIST,
+    command: TOPIC_LIST_COMMAND,
     sinceAtMs: earliestTime(forecasts, ({ sinceMs }) => sinceMs),
   }
   // A broker of release 0.1.0 reports a full disk only through its partitions.
   if (diskBrokers.some(hasFullDisk) || blocked > 0) {
-    const waiting =
+    const writesText =
       blocked === 0
         ? 'Writes still succeed because all partitions are led by brokers with free disk space.'
         : `${counted(blocked, 'partition')} ${blocked === 1 ? 'rejects' : 'reject'} writes but can still be read.`
-    const behind = lacking > 0 ? ` ${counted(lacking, 'replica')} there ${lacking === 1 ? 'is' : 'are'} behind.` : ''
-    const text = `${free}${waiting}${behind} Delete records or topics, lower their retention, or add disk space.`
+    const behindText =
+      lacking > 0 ? ` ${counted(lacking, 'replica')} there ${lacking === 1 ? 'is' : 'are'} behind.` : ''
+    const text = `${freeText}${writesText}${behindText} Delete records or topics, lower their retention, or add disk space.`
     return [{ kind: 'disk-full', severity: 'urgent', title: `${disk} is full`, text, ...common }]
   }
   const fullAtMs = earliestTime(forecasts, (room) => room.fullAtMs)
-  const leftMs = fullAtMs === null ? Number.POSITIVE_INFINITY : Math.max(0, fullAtMs - nowMs)
-  const isFilling = leftMs < FULL_SOON_MS
+  const remainingMs = fullAtMs === null ? Number.POSITIVE_INFINITY : Math.max(0, fullAtMs - nowMs)
+  const isFilling = remainingMs < FULL_SOON_MS
   if (!isFilling && forecasts.every(({ level }) => level !== 'low')) return []
-  const title = isFilling ? `${disk} will be full in about ${formatRoughDuration(leftMs)}` : `${disk} is nearly full`
-  const text = `${free}A full disk rejects writes. Lower the retention of large topics, or add disk space.`
+  const title = isFilling
+    ? `${disk} will be full in about ${formatRoughDuration(remainingMs)}`
+    : `${disk} is nearly full`
+  const text = `${freeText}A full disk rejects writes. Lower the retention of large topics, or add disk space.`
   return [{ kind: 'disk-filling', severity: 'warning', title, text, ...common }]
 }
 
 /** The earliest of the selected times; null if no forecast has one. */
 function earliestTime(
   forecasts: readonly DiskSpaceForecast[],
-  timeOf: (room: DiskSpaceForecast) => number | null,
+  timeOf: (forecast: DiskSpaceForecast) => number | null,
 ): number | null {
-  const times = forecasts.flatMap((room) => timeOf(room) ?? [])
+  const times = forecasts.flatMap((forecast) => timeOf(forecast) ?? [])
   return times.length === 0 ? null : Math.min(...times)
 }

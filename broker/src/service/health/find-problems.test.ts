@@ -250,7 +250,7 @@ test('urgent problems come first', () => {
 test('the time of a problem is known if a check ran shortly before it began', () => {
   const times = new ProblemTimes()
   const [problem] = problemsOf({ partitions: [partitionOf(0, [1], [])] })
-  const at = (nowMs: number, problems = [problem!]) => times.complete(problems, nowMs)[0]?.sinceAtMs
+  const at = (nowMs: number, problems = [problem!]) => times.addStartTimes(problems, nowMs)[0]?.sinceAtMs
   assert.equal(at(1000), null, 'it may have been there before')
   assert.equal(at(2000), null)
   assert.equal(at(3000, []), undefined)

@@ -1,7 +1,7 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
 import { counted, formatCount } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
-import { formatRoughDuration, joined } from '../format-text.ts'
+import { formatRoughDuration, joinNames } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { Problem } from './problem.ts'
 
@@ -44,18 +44,18 @@ function stuckRecordProblems(progress: GroupProgress, nowMs: number): Problem[] 
   const [longest] = stalls
   if (longest === undefined || !isStuck(progress, nowMs)) return []
   const { memberId, topic, partition, offset, sinceAtMs } = longest
-  const others = new Set(stalls.map((stall) => `${stall.topic}-${stall.partition}`)).size - 1
-  const where = `${topic}-${partition}`
-  const more = others === 0 ? '' : ` and ${counted(others, 'other partition')}`
+  const otherPartitionCount = new Set(stalls.map((stall) => `${stall.topic}-${stall.partition}`)).size - 1
+  const partitionName = `${topic}-${partition}`
+  const othersText = otherPartitionCount === 0 ? '' : ` and ${counted(otherPartitionCount, 'other partition')}`
   const duration = formatRoughDuration(nowMs - sinceAtMs)
-  const waiting =
+  const lagText =
     lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${formatCount(lagRecords)} records.`
   return [
     {
       kind: 'stuck-group',
       severity: 'urgent',
-      title: `Consumer group ${group} is stuck on ${where}${more}`,
-      text: `Member ${memberId} has been processing the record at offset ${offset} for ${duration}.${waiting}`,
+      title: `Consumer group ${group} is stuck on ${partitionName}${othersText}`,
+      text: `Member ${memberId} has been processing the record at offset ${offset} for ${duration}.${lagText}`,
       sinceAtMs,
       place: { group, topic, partition, offset, memberId },
       command: commandFor(group),
@@ -64,6 +64,7 @@ function stuckRecordProblems(progress: GroupProgress, nowMs: number): Problem[] 
 }
 
 function noProgressProblems(progress: GroupProgress, nowMs: number): Problem[] {
+  // `stop` is the position in the lagging partition that has gone longest without progress.
   const { groupId: group, memberCount, stop, lagRecords } = progress
   if (memberCount === 0 || stop === null || nowMs - stop.sinceAtMs < NO_PROGRESS_MS || isStuck(progress, nowMs))
     return []
@@ -103,16 +104,19 @@ function commandFor(group: string): string {
   return `stratalog group describe ${shellWord(group)}`
 }
 
-/** Replaces a long list of problems with one summary. */
-function summarised(problems: readonly Problem[], predicate: string): readonly Problem[] {
+/**
+ * Replaces a long list of problems with one summary.
+ * @param titleSuffix the words that follow "N consumer groups" in the summary's title.
+ */
+function summarised(problems: readonly Problem[], titleSuffix: string): readonly Problem[] {
   const [first] = problems
   if (first === undefined || problems.length <= LISTED_MAX) return problems
   const times = problems.flatMap(({ sinceAtMs }) => sinceAtMs ?? [])
   return [
     {
       ...first,
-      title: `${counted(problems.length, 'consumer group')} ${predicate}`,
-      text: `${joined(problems.map(({ place }) => place.group ?? ''))}.`,
+      title: `${counted(problems.length, 'consumer group')} ${titleSuffix}`,
+      text: `${joinNames(problems.map(({ place }) => place.group ?? ''))}.`,
       sinceAtMs: times.length === 0 ? null : Math.min(...times),
       place: {},
       command: 'stratalog group lag',

@@ -42,7 +42,7 @@ const number = v.number()
 const text = v.string()
 
 /** Release 0.1.0 does not know this request. */
-const HOST: PeerRequestType<null, HostInfo> = {
+const HOST_INFO_REQUEST: PeerRequestType<null, HostInfo> = {
   kind: 'host',
   timeoutMs: 2000,
   request: EMPTY_BODY,
@@ -69,7 +69,9 @@ export class HostApi {
   constructor(options: HostApiOptions) {
     this.#options = options
     const { requests, certificates, brokerSettings, clock } = options
-    requests.serve(HOST, () => readHostInfo(() => clock.nowMs(), certificates?.() ?? [], current(brokerSettings)))
+    requests.serve(HOST_INFO_REQUEST, () =>
+      readHostInfo(() => clock.nowMs(), certificates?.() ?? [], current(brokerSettings)),
+    )
   }
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
@@ -85,7 +87,7 @@ export class HostApi {
     const { requests, clock } = this.#options
     const startedMs = clock.monotonicMs()
     try {
-      const info = await requests.send(brokerId, HOST, null)
+      const info = await requests.send(brokerId, HOST_INFO_REQUEST, null)
       const roundTripMs = clock.monotonicMs() - startedMs
       // A broker reads its clock just before it responds, so only the return trip has elapsed since.
       const clockAheadMs = info.nowMs - (clock.nowMs() - roundTripMs / 2)

@@ -31,7 +31,7 @@ export async function readHostInfo(
   certificates: readonly CertificateExpiry[],
   settings: readonly DescribedSetting[],
 ): Promise<HostInfo> {
-  const openFiles = await readdir('/proc/self/fd').then(({ length }) => length, unknown)
+  const openFiles = await readdir('/proc/self/fd').then(({ length }) => length, zeroForUnknown)
   const limits = await readFile('/proc/self/limits', 'utf8').catch(() => '')
   const [, limit = '0'] = /^Max open files\s+(\S+)/m.exec(limits) ?? []
   return {
@@ -51,12 +51,12 @@ export async function readHostInfo(
 
 /** Returns the non-default settings. Secrets are redacted, including credentials inside URLs. */
 export function shownSettings(settings: readonly DescribedSetting[]): Record<string, string> {
-  const given = settings.filter(({ source }) => source !== 'default')
+  const nonDefault = settings.filter(({ source }) => source !== 'default')
   return Object.fromEntries(
-    given.map(({ name, value }) => [name, value?.replace(/\/\/[^/@\s]*@/g, `//${HIDDEN}@`) ?? HIDDEN]),
+    nonDefault.map(({ name, value }) => [name, value?.replace(/\/\/[^/@\s]*@/g, `//${HIDDEN}@`) ?? HIDDEN]),
   )
 }
 
-function unknown(): number {
+function zeroForUnknown(): number {
   return 0
 }

@@ -33,6 +33,7 @@ export interface PartitionCauses {
   readonly unexplainedLeaderless: readonly PartitionStatus[]
   /** By broker: the number of partitions whose replica lags although the broker is healthy. */
   readonly unexplainedLagging: ReadonlyMap<number, number>
+  /** False if there is no active controller and no broker outage explains that. */
   readonly hasControllerOrOutage: boolean
 }
 
@@ -61,7 +62,7 @@ export function findPartitionCauses(
   const faulty = partitions.filter(({ problems }) => problems.length > 0)
   const leaderless = faulty.filter(({ problems }) => problems.includes('leaderless'))
   const lostControllers = controllers.leaderId === null ? controllers.brokerIds.filter((id) => down.has(id)) : []
-  const outages = joinOutages(down, [...leaderless.map((each) => brokersOf(each, down)), lostControllers])
+  const outages = mergeOutages(down, [...leaderless.map((each) => brokersOf(each, down)), lostControllers])
   for (const id of lostControllers) outages.get(id)!.stopsController = true
   const impactByBroker = new Map<number, Impact>()
   const impactOf = (brokerId: number): Impact => {
@@ -74,14 +75,14 @@ export function findPartitionCauses(
   const unexplainedLagging = new Map<number, number>()
   for (const partition of faulty) {
     if (partition.problems.includes('leaderless')) {
-      const [lost] = brokersOf(partition, down)
-      const [broken] = brokersOf(partition, impaired)
+      const [downBrokerId] = brokersOf(partition, down)
+      const [impairedBrokerId] = brokersOf(partition, impaired)
       // Count a failed replica as a cause even if another of the partition's brokers is down.
       const failed = failedOn.get(topicPartitionKey(partition.topic, partition.partition)) ?? []
       for (const id of failed) impactOf(id).leaderless++
-      if (lost !== undefined) outages.get(lost)!.leaderless++
-      else if (broken === undefined) unexplainedLeaderless.push(partition)
-      else if (failed.length === 0) impactOf(broken).leaderless++
+      if (downBrokerId !== undefined) outages.get(downBrokerId)!.leaderless++
+      else if (impairedBrokerId === undefined) unexplainedLeaderless.push(partition)
+      else if (failed.length === 0) impactOf(impairedBrokerId).leaderless++
       continue
     }
     if (partition.problems.includes('disk-full')) {
@@ -128,8 +129,8 @@ function hasLocalProblem({ report }: BrokerStatus): boolean {
   return damagedCount > 0 || rebuild !== null
 }
 
-function brokersOf({ replicas }: PartitionStatus, among: ReadonlySet<number>): number[] {
-  return replicas.map(({ brokerId }) => brokerId).filter((id) => among.has(id))
+function brokersOf({ replicas }: PartitionStatus, brokerIds: ReadonlySet<number>): number[] {
+  return replicas.map(({ brokerId }) => brokerId).filter((id) => brokerIds.has(id))
 }
 
 function isBehind({ role, isLive, isCaughtUp }: ReplicaStatus): boolean {
@@ -140,7 +141,7 @@ function isBehind({ role, isLive, isCaughtUp }: ReplicaStatus): boolean {
  * Merges brokers that are down into one outage if they appear in the same group. Returns each broker's outage.
  * @param groups the unreachable brokers of each leaderless partition, including the metadata log.
  */
-function joinOutages(down: ReadonlySet<number>, groups: readonly (readonly number[])[]): ReadonlyMap<number, Outage> {
+function mergeOutages(down: ReadonlySet<number>, groups: readonly (readonly number[])[]): ReadonlyMap<number, Outage> {
   const memberships = new Map(Array.from(down, (id) => [id, new Set([id])]))
   for (const group of groups) {
     const [first, ...others] = group.map((id) => memberships.get(id)!)

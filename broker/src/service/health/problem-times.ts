@@ -9,15 +9,15 @@ export class ProblemTimes {
   #checkedAtMs = Number.NEGATIVE_INFINITY
 
   /** Adds start times. Must be called with the complete list of problems. */
-  complete(problems: readonly Problem[], nowMs: number): readonly Problem[] {
+  addStartTimes(problems: readonly Problem[], nowMs: number): readonly Problem[] {
     const startedMs = nowMs - this.#checkedAtMs <= CHECK_GAP_MS ? nowMs : null
-    const before = this.#sinceMs
+    const previousTimes = this.#sinceMs
     this.#checkedAtMs = nowMs
     this.#sinceMs = new Map()
     return problems.map((problem) => {
       if (problem.sinceAtMs !== null) return problem
       const key = keyOf(problem)
-      const sinceAtMs = before.has(key) ? before.get(key)! : startedMs
+      const sinceAtMs = previousTimes.has(key) ? previousTimes.get(key)! : startedMs
       this.#sinceMs.set(key, sinceAtMs)
       return { ...problem, sinceAtMs }
     })

@@ -35,8 +35,8 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
     version: VERSION,
   })
   yield* certificateReadings(certificates())
-  for (const { key, excessCount } of quotas.all())
-    yield reading('stratalog_throttled_total', excessCount, { quota: key })
+  for (const { key, throttleCount } of quotas.all())
+    yield reading('stratalog_throttled_total', throttleCount, { quota: key })
   for (const [use, budget] of Object.entries(budgets)) {
     yield reading('stratalog_client_buffer_bytes', budget.usedBytes, { use })
     yield reading('stratalog_client_buffer_limit_bytes', budget.limitBytes, { use })
@@ -54,10 +54,10 @@ export function* brokerReadings(sources: BrokerSources): Generator<Reading> {
       diskSpaceLimits(disk.totalBytes, settings.diskReserveBytes).reserveBytes,
     )
   }
-  yield* workReadings(environment)
+  yield* partitionActivityReadings(environment)
 }
 
-function* workReadings({ traffic, meters, flusher, openFiles }: PartitionContext): Generator<Reading> {
+function* partitionActivityReadings({ traffic, meters, flusher, openFiles }: PartitionContext): Generator<Reading> {
   yield reading('stratalog_produce_duration_seconds', traffic.acknowledgements)
   yield reading('stratalog_fetch_duration_seconds', traffic.reads)
   yield reading('stratalog_replication_duration_seconds', meters.commits)

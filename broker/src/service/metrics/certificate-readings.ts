@@ -8,15 +8,15 @@ export interface CertificateExpiry {
 }
 
 /**
- * The client and peer listeners may use the same file, and one may have reloaded it before the other. The earliest
- * expiry is reported.
+ * Reports the earliest expiry for each setting. A setting can have two, because the client and peer listeners may use
+ * the same file, and one may have reloaded it before the other.
  */
 export function* certificateReadings(certificates: readonly CertificateExpiry[]): Generator<Reading> {
-  const first = new Map<string, number>()
+  const earliestExpiry = new Map<string, number>()
   for (const { setting, expiresAtMs } of certificates) {
-    first.set(setting, Math.min(expiresAtMs, first.get(setting) ?? Number.POSITIVE_INFINITY))
+    earliestExpiry.set(setting, Math.min(expiresAtMs, earliestExpiry.get(setting) ?? Number.POSITIVE_INFINITY))
   }
-  for (const [setting, expiresAtMs] of first) {
+  for (const [setting, expiresAtMs] of earliestExpiry) {
     yield reading('stratalog_certificate_expiry_timestamp_seconds', expiresAtMs / 1000, { setting })
   }
 }

@@ -9,11 +9,11 @@ export interface ConnectionStatistics {
   readonly refusedCount: number
 }
 
-export function* callReadings(calls: CallMeters, refusals: ReadonlyMap<string, number>): Generator<Reading> {
-  for (const [code, count] of refusals) yield reading('stratalog_produce_errors_total', count, { code })
-  for (const { protocol, operation, times, errors, openStreamCount } of calls.all()) {
+export function* callReadings(calls: CallMeters, produceErrorCounts: ReadonlyMap<string, number>): Generator<Reading> {
+  for (const [code, count] of produceErrorCounts) yield reading('stratalog_produce_errors_total', count, { code })
+  for (const { protocol, operation, latencies, errors, openStreamCount } of calls.all()) {
     const labels = { protocol, operation }
-    if (times !== null) yield reading('stratalog_request_duration_seconds', times, labels)
+    if (latencies !== null) yield reading('stratalog_request_duration_seconds', latencies, labels)
     for (const [code, count] of errors) yield reading('stratalog_request_errors_total', count, { ...labels, code })
     if (openStreamCount !== null) yield reading('stratalog_streams_open', openStreamCount, { operation })
   }

@@ -49,9 +49,9 @@ export async function exposition(readings: Iterable<Reading>, format: MetricsFor
   if (format === 'openmetrics') registry.setContentType(client.Registry.OPENMETRICS_CONTENT_TYPE as never)
   const byName = new Map(Array.from(ALL_METRICS.keys(), (name) => [name, [] as Reading[]]))
   for (const each of readings) {
-    const known = byName.get(each.name)
-    if (known === undefined) throw new Error(`the metric ${each.name} is not in the table`)
-    known.push(each)
+    const metricReadings = byName.get(each.name)
+    if (metricReadings === undefined) throw new Error(`the metric ${each.name} is not in the table`)
+    metricReadings.push(each)
   }
   for (const [name, found] of byName) {
     if (found.length > 0) register(registry, samplesOf(name, ALL_METRICS.get(name)!, found))

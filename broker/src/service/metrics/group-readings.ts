@@ -23,19 +23,20 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   for (const [state, count] of states) yield reading('stratalog_groups', count, { state })
   // Queue groups have their own metrics and alerts.
   const consumers = groups.filter(({ isForQueues }) => !isForQueues)
-  const known = consumers.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
+  const pairs = consumers.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
   // A group whose id equals the aggregate's label is always aggregated, so that the two series cannot collide.
-  const shown = known.filter(({ group }) => group.groupId !== OTHER_LABEL).slice(0, pairsMax)
-  const shownGroups = new Set(shown.map(({ group }) => group))
-  for (const { group, topic, lagRecords, lagMs } of shown) yield* lagReadings(group.groupId, topic, lagRecords, lagMs)
-  for (const group of shownGroups) yield* memberReadings(group.groupId, [group], nowMs)
-  if (shown.length === known.length) return
-  const isShown = new Set(shown)
-  const rest = known.filter((each) => !isShown.has(each))
-  const lagRecords = rest.reduce((sum, each) => sum + each.lagRecords, 0)
-  yield* lagReadings(OTHER_LABEL, OTHER_LABEL, lagRecords, rest[0]!.lagMs)
-  const restGroups = consumers.filter((group) => !shownGroups.has(group))
-  if (restGroups.length > 0) yield* memberReadings(OTHER_LABEL, restGroups, nowMs)
+  const ownSeriesPairs = pairs.filter(({ group }) => group.groupId !== OTHER_LABEL).slice(0, pairsMax)
+  const ownSeriesGroups = new Set(ownSeriesPairs.map(({ group }) => group))
+  for (const { group, topic, lagRecords, lagMs } of ownSeriesPairs)
+    yield* lagReadings(group.groupId, topic, lagRecords, lagMs)
+  for (const group of ownSeriesGroups) yield* memberReadings(group.groupId, [group], nowMs)
+  if (ownSeriesPairs.length === pairs.length) return
+  const ownSeriesSet = new Set(ownSeriesPairs)
+  const aggregatedPairs = pairs.filter((each) => !ownSeriesSet.has(each))
+  const lagRecords = aggregatedPairs.reduce((sum, each) => sum + each.lagRecords, 0)
+  yield* lagReadings(OTHER_LABEL, OTHER_LABEL, lagRecords, aggregatedPairs[0]!.lagMs)
+  const aggregatedGroups = consumers.filter((group) => !ownSeriesGroups.has(group))
+  if (aggregatedGroups.length > 0) yield* memberReadings(OTHER_LABEL, aggregatedGroups, nowMs)
 }
 
 /** Omits topics with unknown lag: no offset is committed, or no leader responds. */

@@ -84,7 +84,7 @@ export class MetricsApi {
 
   async #readAll(): Promise<readonly Reading[]> {
     const options = this.#options
-    const [groups, backlogs] = await Promise.all([options.groups.progress.own(), options.queues.own()])
+    const [groups, backlogs] = await Promise.all([options.groups.progress.localProgress(), options.queues.own()])
     return [
       ...brokerReadings(options),
       ...callReadings(this.calls, options.produce.refusals),

@@ -50,16 +50,16 @@ This page is generated. To update it, run the tests in \`broker/src/service/metr
 
 export async function renderMetricsPage(): Promise<string> {
   const sections = Object.entries(METRICS).map(([area, metrics]) => sectionOf(area, Object.entries(metrics)))
-  const ofProcess = (await processMetrics()).map(({ name, type, help }): [string, MetricDescription] => {
+  const processEntries = (await processMetrics()).map(({ name, type, help }): [string, MetricDescription] => {
     return [name, { type: type as MetricDescription['type'], help, labels: [] }]
   })
-  return [INTRODUCTION, ...sections, sectionOf('Process', ofProcess)].join('\n')
+  return [INTRODUCTION, ...sections, sectionOf('Process', processEntries)].join('\n')
 }
 
 function sectionOf(title: string, metrics: readonly (readonly [string, MetricDescription])[]): string {
   const rows = metrics.map(([name, { type, help, labels }]) => {
-    const named = labels.length === 0 ? '' : `{${labels.join(', ')}}`
-    return `| \`${name}\`${named} | ${type} | ${help} |`
+    const labelsText = labels.length === 0 ? '' : `{${labels.join(', ')}}`
+    return `| \`${name}\`${labelsText} | ${type} | ${help} |`
   })
   return [`## ${title}`, '', '| Metric and labels | Type | Meaning |', '|---|---|---|', ...rows, ''].join('\n')
 }

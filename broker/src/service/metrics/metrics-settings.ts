@@ -7,6 +7,6 @@ export interface MetricsSettings {
   /** Maximum number of group-topic pairs with their own series. */
   readonly groupsMax: number
   readonly rack: string
-  /** Null = a fraction of the disk size. */
+  /** Free disk space below which the broker rejects writes; null = a fraction of the disk size. */
   readonly diskReserveBytes: number | null
 }

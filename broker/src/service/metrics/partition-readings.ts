@@ -32,7 +32,7 @@ export class PartitionReadings {
   #latest: readonly Reading[] = []
   #validUntilMs = Number.NEGATIVE_INFINITY
   #turnBeganAtMs = 0
-  #tookMs = 0
+  #collectionMs = 0
 
   constructor(sources: PartitionSources) {
     this.#sources = sources
@@ -43,13 +43,13 @@ export class PartitionReadings {
   async read(): Promise<readonly Reading[]> {
     const { clock } = this.#sources
     if (clock.monotonicMs() < this.#validUntilMs) return this.#latest
-    this.#tookMs = 0
+    this.#collectionMs = 0
     this.#turnBeganAtMs = clock.monotonicMs()
-    const ofCluster = await this.#clusterReadings()
-    this.#latest = [...ofCluster, ...(await this.#replicaReadings())]
+    const clusterWide = await this.#clusterReadings()
+    this.#latest = [...clusterWide, ...(await this.#replicaReadings())]
     const nowMs = clock.monotonicMs()
-    this.#tookMs += nowMs - this.#turnBeganAtMs
-    this.#validUntilMs = nowMs + this.#tookMs / MAX_TIME_FRACTION
+    this.#collectionMs += nowMs - this.#turnBeganAtMs
+    this.#validUntilMs = nowMs + this.#collectionMs / MAX_TIME_FRACTION
     return this.#latest
   }
 
@@ -59,7 +59,7 @@ export class PartitionReadings {
     let leaderlessCount = 0
     for (const { topicId, partitions } of image().topicsById.values()) {
       for (const { partition } of partitions) {
-        if (++count % PARTITIONS_PER_TURN === 0) await this.#pause()
+        if (++count % PARTITIONS_PER_TURN === 0) await this.#yieldToEventLoop()
         if (cluster.leaderOf(topicId, partition).leaderId === null) leaderlessCount++
       }
     }
@@ -78,14 +78,14 @@ export class PartitionReadings {
     let compactionDelayMs = 0
     const { topicsByName } = image()
     for (const [index, partition] of partitions.entries()) {
-      if (index % PARTITIONS_PER_TURN === PARTITIONS_PER_TURN - 1) await this.#pause()
+      if (index % PARTITIONS_PER_TURN === PARTITIONS_PER_TURN - 1) await this.#yieldToEventLoop()
       const { topic, partition: id } = partition
       logBytes.set(topic, (logBytes.get(topic) ?? 0) + partition.logBytes)
       compactionDelayMs = Math.max(compactionDelayMs, partition.compaction.delayMs)
       if (!partition.isServing) continue
       ledCount++
-      const wanted = topicsByName.get(topic)?.partitions[id]
-      if (wanted !== undefined && isUnderReplicated(partition, wanted.replicas.length)) underReplicatedCount++
+      const assignment = topicsByName.get(topic)?.partitions[id]
+      if (assignment !== undefined && isUnderReplicated(partition, assignment.replicas.length)) underReplicatedCount++
     }
     return [
       reading('stratalog_replicas', partitions.length),
@@ -97,19 +97,19 @@ export class PartitionReadings {
     ]
   }
 
-  async #pause(): Promise<void> {
+  async #yieldToEventLoop(): Promise<void> {
     const { clock } = this.#sources
-    this.#tookMs += clock.monotonicMs() - this.#turnBeganAtMs
+    this.#collectionMs += clock.monotonicMs() - this.#turnBeganAtMs
     await nextTurn()
     this.#turnBeganAtMs = clock.monotonicMs()
   }
 }
 
-/** Uses the same definition as the partition status. */
-function isUnderReplicated(partition: Partition, wantedCount: number): boolean {
+/** Whether fewer than `replicationFactor` voters are caught up. The partition status uses the same definition. */
+function isUnderReplicated(partition: Partition, replicationFactor: number): boolean {
   let count = 0
   for (const { role, isCaughtUp } of partition.replicaStates()) if (role === 'voter' && isCaughtUp) count++
-  return count < wantedCount
+  return count < replicationFactor
 }
 
 function* topicReadings(
@@ -117,13 +117,13 @@ function* topicReadings(
   logBytes: ReadonlyMap<string, number>,
   counters: TopicCounters,
 ): Generator<Reading> {
-  const shown = counters.count(partitions)
-  let restBytes = 0
-  for (const bytes of logBytes.values()) restBytes += bytes
-  for (const { topic, recordsIn, bytesIn, bytesOut } of shown) {
+  const topicCounts = counters.count(partitions)
+  let remainingBytes = 0
+  for (const bytes of logBytes.values()) remainingBytes += bytes
+  for (const { topic, recordsIn, bytesIn, bytesOut } of topicCounts) {
     // The aggregate of the other topics comes last.
-    const bytes = logBytes.get(topic) ?? restBytes
-    restBytes -= bytes
+    const bytes = logBytes.get(topic) ?? remainingBytes
+    remainingBytes -= bytes
     yield reading('stratalog_topic_records_in_total', recordsIn, { topic })
     yield reading('stratalog_topic_bytes_in_total', bytesIn, { topic })
     yield reading('stratalog_topic_bytes_out_total', bytesOut, { topic })

@@ -67,6 +67,6 @@ function* deadLetterReadings(backlogs: readonly Backlog[], queuesMax: number): G
     yield reading('stratalog_queue_dead_letters', count, { queue: queue.slice(0, -DEAD_SUFFIX.length) })
   }
   if (queues.length <= queuesMax) return
-  const restCount = queues.slice(queuesMax).reduce((sum, { count }) => sum + count, 0)
-  yield reading('stratalog_queue_dead_letters', restCount, { queue: OTHER_LABEL })
+  const aggregatedCount = queues.slice(queuesMax).reduce((sum, { count }) => sum + count, 0)
+  yield reading('stratalog_queue_dead_letters', aggregatedCount, { queue: OTHER_LABEL })
 }

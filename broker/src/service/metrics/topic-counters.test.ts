@@ -13,11 +13,11 @@ const bytesOf = (counts: readonly TopicCounts[]) => Object.fromEntries(counts.ma
 test('partitions are summed by topic, and reopening or removing one never decreases a sum', () => {
   const counters = new TopicCounters(10)
   const [one, two] = [partitionOf('orders'), partitionOf('orders')]
-  one.traffic.written(1, 100)
-  two.traffic.written(1, 50)
+  one.traffic.recordWrite(1, 100)
+  two.traffic.recordWrite(1, 50)
   assert.deepEqual(bytesOf(counters.count([one, two])), { orders: 150 })
   const reopened = partitionOf('orders')
-  reopened.traffic.written(1, 5)
+  reopened.traffic.recordWrite(1, 5)
   assert.deepEqual(bytesOf(counters.count([one, reopened])), { orders: 155 })
   assert.deepEqual(bytesOf(counters.count([one])), { orders: 155 })
   assert.deepEqual(bytesOf(counters.count([])), {})
@@ -29,8 +29,8 @@ test('the busiest of 10,000 topics have their own counters, regardless of creati
   const busy = partitions.slice(9_900)
   let shown: readonly TopicCounts[] = []
   for (let look = 0; look < 3; look++) {
-    for (const { traffic } of partitions) traffic.written(1, 10)
-    for (const { traffic } of busy) traffic.written(1, 1000)
+    for (const { traffic } of partitions) traffic.recordWrite(1, 10)
+    for (const { traffic } of busy) traffic.recordWrite(1, 1000)
     shown = counters.count(partitions)
     assert.equal(shown.length, 101)
   }
@@ -42,8 +42,8 @@ test('topics with similar traffic do not displace each other', () => {
   const counters = new TopicCounters(1)
   const [first, second] = [partitionOf('first'), partitionOf('second')]
   for (let look = 0; look < 20; look++) {
-    first.traffic.written(1, 100)
-    second.traffic.written(1, look % 2 === 0 ? 150 : 90)
+    first.traffic.recordWrite(1, 100)
+    second.traffic.recordWrite(1, look % 2 === 0 ? 150 : 90)
     assert.deepEqual(Object.keys(bytesOf(counters.count([first, second]))), ['first', OTHER_LABEL])
   }
 })
@@ -60,7 +60,7 @@ test('property: no counter of a topic falls while it is shown, and together they
       const partitions = Array.from({ length: 10 }, (_, i) => partitionOf(`t${i}`))
       let [last, written] = [bytesOf(counters.count(partitions)), 0]
       for (const { topic, bytes, isReopened, isLook } of script) {
-        partitions[topic]!.traffic.written(1, bytes)
+        partitions[topic]!.traffic.recordWrite(1, bytes)
         written += bytes
         if (!isLook && !isReopened) continue
         const shown = bytesOf(counters.count(partitions))

@@ -30,19 +30,19 @@ const REPLACEMENT_FACTOR = 2
 interface Topic extends Record<keyof TrafficCounts, number> {
   /** Bytes of traffic, exponentially decayed. */
   activity: number
-  /** Whether it has counters of its own. */
-  isShown: boolean
-  /** The last collection that included the topic. */
-  seenAt: number
+  /** False if the topic's traffic is added to the aggregate. */
+  hasOwnCounters: boolean
+  /** The number of the last collection that included the topic. */
+  lastCollection: number
 }
 
 export class TopicCounters {
   readonly #topicsMax: number
-  readonly #last = new WeakMap<TrafficCounts, TrafficCounts>()
+  readonly #previousCounts = new WeakMap<TrafficCounts, TrafficCounts>()
   readonly #topics = new Map<string, Topic>()
-  readonly #rest: Record<keyof TrafficCounts, number> = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
+  readonly #aggregate: Record<keyof TrafficCounts, number> = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
   #collectionCount = 0
-  #shownCount = 0
+  #ownCountersCount = 0
 
   /** @param topicsMax the maximum number of topics with their own counters. */
   constructor(topicsMax: number) {
@@ -58,21 +58,21 @@ export class TopicCounters {
     for (const topic of this.#topics.values()) topic.activity *= DECAY_FACTOR
     for (const partition of partitions) this.#add(partition)
     for (const [name, topic] of this.#topics) {
-      if (topic.seenAt === this.#collectionCount) continue
+      if (topic.lastCollection === this.#collectionCount) continue
       this.#topics.delete(name)
-      if (topic.isShown) this.#shownCount--
+      if (topic.hasOwnCounters) this.#ownCountersCount--
     }
-    return [...this.#shown()]
+    return [...this.#currentCounts()]
   }
 
   #add({ topic: name, traffic }: CountedPartition): void {
     const { recordsIn, bytesIn, bytesOut } = traffic
-    const last = this.#last.get(traffic)
+    const last = this.#previousCounts.get(traffic)
     const topic = this.#topicOf(name)
-    topic.seenAt = this.#collectionCount
+    topic.lastCollection = this.#collectionCount
     if (last?.recordsIn === recordsIn && last.bytesIn === bytesIn && last.bytesOut === bytesOut) return
-    this.#last.set(traffic, { recordsIn, bytesIn, bytesOut })
-    const counts = topic.isShown ? topic : this.#rest
+    this.#previousCounts.set(traffic, { recordsIn, bytesIn, bytesOut })
+    const counts = topic.hasOwnCounters ? topic : this.#aggregate
     counts.recordsIn += recordsIn - (last?.recordsIn ?? 0)
     counts.bytesIn += bytesIn - (last?.bytesIn ?? 0)
     counts.bytesOut += bytesOut - (last?.bytesOut ?? 0)
@@ -82,9 +82,9 @@ export class TopicCounters {
   #topicOf(name: string): Topic {
     const known = this.#topics.get(name)
     if (known !== undefined) return known
-    const isShown = this.#shownCount < this.#topicsMax
-    if (isShown) this.#shownCount++
-    const topic = { recordsIn: 0, bytesIn: 0, bytesOut: 0, activity: 0, isShown, seenAt: 0 }
+    const hasOwnCounters = this.#ownCountersCount < this.#topicsMax
+    if (hasOwnCounters) this.#ownCountersCount++
+    const topic = { recordsIn: 0, bytesIn: 0, bytesOut: 0, activity: 0, hasOwnCounters, lastCollection: 0 }
     this.#topics.set(name, topic)
     return topic
   }
@@ -92,24 +92,24 @@ export class TopicCounters {
   /** Reassigns counters from the least active topics to busy topics that have none. */
   #reassignCounters(): void {
     const all = [...this.#topics.values()]
-    const hidden = all.filter(({ isShown, activity }) => !isShown && activity > 0).sort(byActivity)
-    const shown = all.filter(({ isShown }) => isShown).sort(byActivity)
-    for (const busy of hidden) {
-      const quiet = this.#shownCount < this.#topicsMax ? undefined : shown.pop()
-      if (quiet === undefined && this.#shownCount >= this.#topicsMax) return
+    const candidates = all.filter(({ hasOwnCounters, activity }) => !hasOwnCounters && activity > 0).sort(byActivity)
+    const counterOwners = all.filter(({ hasOwnCounters }) => hasOwnCounters).sort(byActivity)
+    for (const busy of candidates) {
+      const quiet = this.#ownCountersCount < this.#topicsMax ? undefined : counterOwners.pop()
+      if (quiet === undefined && this.#ownCountersCount >= this.#topicsMax) return
       if (quiet !== undefined && busy.activity <= quiet.activity * REPLACEMENT_FACTOR) return
-      if (quiet === undefined) this.#shownCount++
-      else Object.assign(quiet, { isShown: false, recordsIn: 0, bytesIn: 0, bytesOut: 0 })
-      busy.isShown = true
+      if (quiet === undefined) this.#ownCountersCount++
+      else Object.assign(quiet, { hasOwnCounters: false, recordsIn: 0, bytesIn: 0, bytesOut: 0 })
+      busy.hasOwnCounters = true
     }
   }
 
-  *#shown(): Generator<TopicCounts> {
-    for (const [topic, { isShown, recordsIn, bytesIn, bytesOut }] of this.#topics) {
-      if (isShown) yield { topic, recordsIn, bytesIn, bytesOut }
+  *#currentCounts(): Generator<TopicCounts> {
+    for (const [topic, { hasOwnCounters, recordsIn, bytesIn, bytesOut }] of this.#topics) {
+      if (hasOwnCounters) yield { topic, recordsIn, bytesIn, bytesOut }
     }
-    if (this.#topics.size > this.#shownCount || this.#rest.bytesIn + this.#rest.bytesOut > 0) {
-      yield { topic: OTHER_LABEL, ...this.#rest }
+    if (this.#topics.size > this.#ownCountersCount || this.#aggregate.bytesIn + this.#aggregate.bytesOut > 0) {
+      yield { topic: OTHER_LABEL, ...this.#aggregate }
     }
   }
 }

@@ -41,15 +41,15 @@ export class InternalTopicReads {
    * @param queries one per partition of `stored`.
    * @returns the response to send instead of `stored`.
    */
-  present(
+  translateResponse(
     context: RequestContext,
     queries: readonly BatchQuery[],
     stored: BatchResponse,
   ): BatchResponse | Promise<BatchResponse> {
-    return queries.some(({ topic }) => isInternalTopic(topic)) ? this.#presentAll(context, queries, stored) : stored
+    return queries.some(({ topic }) => isInternalTopic(topic)) ? this.#translateAll(context, queries, stored) : stored
   }
 
-  async #presentAll(
+  async #translateAll(
     { connection }: RequestContext,
     queries: readonly BatchQuery[],
     stored: BatchResponse,
@@ -63,9 +63,9 @@ export class InternalTopicReads {
     try {
       const partitions: PartitionBatches[] = []
       for (const [index, found] of stored.partitions.entries()) {
-        const presented = await this.#presentOne(queries[index]!, found)
-        if (presented !== found) for (const { length } of presented.chunks) reservation.add(costOf(length))
-        partitions.push(presented)
+        const translated = await this.#translatePartition(queries[index]!, found)
+        if (translated !== found) for (const { length } of translated.chunks) reservation.add(costOf(length))
+        partitions.push(translated)
       }
       reservation.markSending()
       return { partitions, release }
@@ -75,7 +75,7 @@ export class InternalTopicReads {
     }
   }
 
-  async #presentOne(query: BatchQuery, found: PartitionBatches): Promise<PartitionBatches> {
+  async #translatePartition(query: BatchQuery, found: PartitionBatches): Promise<PartitionBatches> {
     if (found.error !== null || !isInternalTopic(query.topic)) return found
     if (query.topic !== OFFSETS_TOPIC) return failedBatches(unreadableTopicError(query))
     if (found.chunks.length === 0) return found

@@ -17,7 +17,8 @@ const VALUE_VERSION = 3
 export const NO_OP_RECORD: EncodedRecord = { key: groupKey(''), value: null }
 
 /**
- * Staged offsets have no Kafka equivalent, because a committing transaction rewrites them as ordinary offsets.
+ * Converts a stored record to Kafka's format. Offsets that an open transaction has staged are not converted, because
+ * the transaction rewrites them as ordinary offsets when it commits.
  *
  * @param topic the name of an offset's topic; null if it is unknown.
  * @param timestampMs the timestamp of the stored record.

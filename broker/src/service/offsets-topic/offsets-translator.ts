@@ -56,8 +56,9 @@ export class OffsetsTranslator {
   }
 
   /**
-   * Stops once the result is as large as `chunks`, so that the limits of the fetch are exceeded by one record at most.
-   * @param chunks whole batches. Errors: CORRUPT_MESSAGE.
+   * Translates the records from `startOffset` on. Stops once the result is as large as `chunks`, so that the limits of
+   * the fetch are exceeded by one record at most. Errors: CORRUPT_MESSAGE.
+   * @param chunks whole batches.
    */
   async translate(chunks: readonly Buffer[], startOffset: number): Promise<Translation> {
     const bytesMax = chunks.reduce((sum, { length }) => sum + length, 0)
@@ -117,36 +118,36 @@ export class OffsetsTranslator {
 /** Writes one batch for each run of consecutive offsets. */
 class BatchWriter {
   readonly #batches: Buffer[] = []
-  #open: { readonly builder: RecordBatchBuilder; readonly first: Position } | null = null
+  #openBatch: { readonly builder: RecordBatchBuilder; readonly first: Position } | null = null
   #closedBytes = 0
 
   get sizeBytes(): number {
-    return this.#closedBytes + (this.#open?.builder.sizeBytes ?? 0)
+    return this.#closedBytes + (this.#openBatch?.builder.sizeBytes ?? 0)
   }
 
   append(position: Position, record: EncodedRecord): void {
-    if (this.#open !== null) {
-      const { builder, first } = this.#open
+    if (this.#openBatch !== null) {
+      const { builder, first } = this.#openBatch
       const isNext = position.offset === first.offset + builder.recordCount
-      if (!isNext || position.leaderEpoch !== first.leaderEpoch) this.#close()
+      if (!isNext || position.leaderEpoch !== first.leaderEpoch) this.#closeBatch()
     }
-    this.#open ??= { builder: new RecordBatchBuilder({ initialBytes: INITIAL_BATCH_BYTES }), first: position }
-    this.#open.builder.append({ ...record, timestamp: position.timestamp })
+    this.#openBatch ??= { builder: new RecordBatchBuilder({ initialBytes: INITIAL_BATCH_BYTES }), first: position }
+    this.#openBatch.builder.append({ ...record, timestamp: position.timestamp })
   }
 
   finish(): Buffer {
-    this.#close()
+    this.#closeBatch()
     return Buffer.concat(this.#batches)
   }
 
-  #close(): void {
-    if (this.#open === null) return
-    const { builder, first } = this.#open
+  #closeBatch(): void {
+    if (this.#openBatch === null) return
+    const { builder, first } = this.#openBatch
     const batch = builder.buildSync()
     stampBatch(batch, 0, first.offset, first.leaderEpoch)
     this.#batches.push(batch)
     this.#closedBytes += batch.length
-    this.#open = null
+    this.#openBatch = null
   }
 }
 

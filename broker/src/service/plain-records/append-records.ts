@@ -73,9 +73,9 @@ export class PlainAppender {
     const timeoutMs = timeoutOf(request.timeoutMs, this.#options)
     const found = findTopic(this.#options.image(), topic)
     if (isStratalogError(found)) throw found
-    if (budget.isOver) throw new StratalogError('OVERLOADED')
+    if (budget.isExhausted) throw new StratalogError('OVERLOADED')
     const results = new Array<RecordResult>(records.length)
-    const partitionBatches = this.#split(request, found.partitions.length)
+    const partitionBatches = this.#splitByPartition(request, found.partitions.length)
     await Promise.all(
       partitionBatches.map(async (partitionBatch) => {
         const written = await this.#write({ ...request, timeoutMs }, partitionBatch, budget, mayForward)
@@ -101,19 +101,24 @@ export class PlainAppender {
         const outcome = await this.#produce(topic, partitionBatch, { acks, timeoutMs, isEncoderTrusted: true }, budget)
         results = timestamps.map((timestampMs, i) => resultOf(partition, i, timestampMs, outcome))
       }
-      const isOver = !mayForward || forwarded === 'older leader' || performance.now() >= endMs
-      if (isOver || results[0]?.error?.metadata['written'] !== 'no') return results
+      const isLastAttempt = !mayForward || forwarded === 'older leader' || performance.now() >= endMs
+      if (isLastAttempt || results[0]?.error?.metadata['written'] !== 'no') return results
       await pause(RETRY_MS)
     }
   }
 
-  #split({ topic, partition: wanted, records }: PlainRecords, partitionCount: number): PartitionBatch[] {
+  #splitByPartition(
+    { topic, partition: requestedPartition, records }: PlainRecords,
+    partitionCount: number,
+  ): PartitionBatch[] {
     const nowMs = this.#options.clock.nowMs()
-    const keyless = this.#keylessPartition(topic, partitionCount)
+    const keylessPartition = this.#keylessPartition(topic, partitionCount)
     const partitionBatches = new Map<number, PartitionBatch>()
     for (const [index, record] of records.entries()) {
       const partition =
-        wanted ?? record.partition ?? (record.key ? partitionForKey(record.key, partitionCount) : keyless)
+        requestedPartition ??
+        record.partition ??
+        (record.key ? partitionForKey(record.key, partitionCount) : keylessPartition)
       let partitionBatch = partitionBatches.get(partition)
       if (partitionBatch === undefined) {
         partitionBatch = {

@@ -102,7 +102,7 @@ export class RecordFetcher {
     else signal.addEventListener('abort', end, { once: true })
     const stopListening = interruption?.(() => wait.abort())
     try {
-      if (fetchBudget.isOver) await whenDrained(fetchBudget, wait.signal)
+      if (fetchBudget.isExhausted) await whenDrained(fetchBudget, wait.signal)
       const responses = await this.#fetch(request, { reservation, signal: wait.signal, hasOlderLeader: false })
       reservation.markSending()
       if (!signal.aborted) unsentBytes = recordBytesOf(responses)
@@ -127,8 +127,11 @@ export class RecordFetcher {
     let retryEndMs = Number.POSITIVE_INFINITY
     let current = request
     for (;;) {
-      const found = await readWhenAdmitted(current, call.reservation, call.signal, (next) => this.#round(next, call))
-      // `found` is null if the wait was aborted before other brokers were queried. A local read yields redirects.
+      const found = await readWhenAdmitted(current, call.reservation, call.signal, (next) =>
+        this.#queryLeaders(next, call),
+      )
+      // `found` is null if the wait was aborted before other brokers were queried. The local read then returns
+      // NOT_LEADER_OR_FOLLOWER for their partitions, which redirects the client.
       const responses = found ?? (await this.#local.fetch({ ...current, maxWaitMs: 0 }, call.reservation, call.signal))
       if (!isLeaderless(responses) || call.hasOlderLeader || call.signal.aborted) return responses
       const nowMs = performance.now()
@@ -146,13 +149,13 @@ export class RecordFetcher {
    * Queries all leaders once. If none has records, queries them again and waits for the first that does. Returns null
    * if the memory for the responses of other brokers was refused.
    */
-  async #round(request: RecordRequest, call: Call): Promise<PartitionRecords[] | null> {
+  async #queryLeaders(request: RecordRequest, call: Call): Promise<PartitionRecords[] | null> {
     const { reservation, signal } = call
     const brokerParts = this.#brokerParts(request.queries)
     const remoteCount = brokerParts.filter(({ leaderId }) => leaderId !== null).length
     if (remoteCount === 0) return await this.#local.fetch(request, reservation, signal)
-    const shared = withDividedLimits(request, brokerParts.length)
-    const remoteBytes = RECORD_COPIES * Math.min(shared.limits.bytes, FORWARDED_BYTES_MAX)
+    const dividedRequest = withDividedLimits(request, brokerParts.length)
+    const remoteBytes = RECORD_COPIES * Math.min(dividedRequest.limits.bytes, FORWARDED_BYTES_MAX)
     if (!reservation.tryAdd(remoteCount * remoteBytes, true)) return null
     const responses = new Array<PartitionRecords>(request.queries.length)
     const fetchPart = async (
@@ -161,7 +164,7 @@ export class RecordFetcher {
       maxWaitMs: number,
       end: AbortSignal,
     ) => {
-      const part = { ...shared, queries: brokerPart.indexes.map((index) => queries[index]!), maxWaitMs }
+      const part = { ...dividedRequest, queries: brokerPart.indexes.map((index) => queries[index]!), maxWaitMs }
       const found = await this.#fetchFrom(brokerPart.leaderId, part, maxWaitMs === 0 ? remoteBytes : 0, call, end)
       for (const [i, index] of brokerPart.indexes.entries()) if (found !== null) responses[index] = found[i]!
       return reservation.isRefused || (found?.some(hasResult) ?? false)
@@ -170,23 +173,24 @@ export class RecordFetcher {
     const found = await Promise.all(
       brokerParts.map((brokerPart) => fetchPart(brokerPart, request.queries, 0, new AbortController().signal)),
     )
-    const leftMs = request.maxWaitMs - (performance.now() - startMs)
-    if (found.includes(true) || leftMs <= 0 || signal.aborted) return responses
+    const remainingMs = request.maxWaitMs - (performance.now() - startMs)
+    if (found.includes(true) || remainingMs <= 0 || signal.aborted) return responses
     reservation.trim()
     const queries = resumedQueries(request.queries, responses)
-    const over = new AbortController()
-    const end = (): void => over.abort()
+    const waitController = new AbortController()
+    const end = (): void => waitController.abort()
     signal.addEventListener('abort', end, { once: true })
     await Promise.all(
       brokerParts.map(async (brokerPart) => {
-        if (await fetchPart(brokerPart, queries, leftMs, over.signal)) end()
+        if (await fetchPart(brokerPart, queries, remainingMs, waitController.signal)) end()
       }),
     ).finally(end)
     return responses
   }
 
   /**
-   * Returns null if `signal` aborted. An unreachable leader is named in the errors, so that the client can contact it.
+   * Fetches from one leader, or from this broker if `leaderId` is null. Returns null if `signal` aborted. An
+   * unreachable leader is named in the errors, so that the client can contact it.
    * @param reservedBytes the bytes added to the reservation for the response of another broker.
    */
   async #fetchFrom(
@@ -239,7 +243,7 @@ function withoutRecords(response: PartitionRecords): PartitionRecords {
 /** Waits while the connection has too many unsent bytes, or until `signal` aborts. Errors: OVERLOADED. */
 async function whenDrained(budget: ByteBudget, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + MEMORY_TIMEOUT_MS
-  while (budget.isOver && !signal.aborted && performance.now() < endMs) {
+  while (budget.isExhausted && !signal.aborted && performance.now() < endMs) {
     await new Promise<void>((resolve) => {
       const wake = (): void => {
         clearTimeout(timer)
@@ -251,7 +255,7 @@ async function whenDrained(budget: ByteBudget, signal: AbortSignal): Promise<voi
       budget.onHalfFree(wake)
     })
   }
-  if (budget.isOver && !signal.aborted) throw outOfFetchMemory('limits.fetch.connection.outstanding.bytes')
+  if (budget.isExhausted && !signal.aborted) throw outOfFetchMemory('limits.fetch.connection.outstanding.bytes')
 }
 
 function hasResult(response: PartitionRecords): boolean {

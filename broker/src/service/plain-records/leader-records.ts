@@ -32,7 +32,7 @@ const RETRY_MS = 1000
 
 export class LeaderRecords {
   readonly #requests: Pick<PeerRequests, 'send'>
-  /** By leader. */
+  /** The number of long polls waiting at each leader, by broker id. */
   readonly #waitCounts = new Map<number, number>()
   #lastWaitId = 0
 

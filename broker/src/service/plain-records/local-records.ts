@@ -49,19 +49,20 @@ export class LocalRecords {
     const searches = new Semaphore(CONCURRENT_SEARCHES)
     await Promise.all(reads.map((read) => searches.run(() => read.begin())))
     const changes = new ChangeWait(signal)
-    const stops = request.maxWaitMs === 0 ? [] : reads.map(({ reader }) => reader?.onAdvance(changes.notify))
+    const unsubscribes = request.maxWaitMs === 0 ? [] : reads.map(({ reader }) => reader?.onAdvance(changes.notify))
     try {
       for (;;) {
         await this.#readAll(reads, request.limits, reservation, signal)
-        const leftMs = endMs - performance.now()
-        if (leftMs <= 0 || signal.aborted || reservation.isRefused || reads.some(({ hasResult }) => hasResult)) break
+        const remainingMs = endMs - performance.now()
+        if (remainingMs <= 0 || signal.aborted || reservation.isRefused || reads.some(({ hasResult }) => hasResult))
+          break
         reservation.trim()
-        await changes.next(leftMs)
+        await changes.next(remainingMs)
         // Records that are committed in the same event loop turn go into the same response.
         await nextTurn()
       }
     } finally {
-      for (const stop of stops) stop?.()
+      for (const stop of unsubscribes) stop?.()
     }
     return await Promise.all(reads.map((read) => read.response()))
   }
@@ -75,15 +76,23 @@ export class LocalRecords {
     const ready = reads.filter((read) => read.canRead())
     if (ready.length === 0) return
     const first = this.#turn++ % ready.length
-    const inTurn = [...ready.slice(first), ...ready.slice(0, first)]
-    let left = limits
+    const rotated = [...ready.slice(first), ...ready.slice(0, first)]
+    let remainingLimits = limits
     let bytes = 0
-    for (const [index, read] of inTurn.entries()) {
-      if (left.records === 0 || left.bytes === 0 || signal.aborted) break
-      const packer = await read.fill(limitsPerPartition(left, ready.length - index), bytes === 0, reservation, signal)
+    for (const [index, read] of rotated.entries()) {
+      if (remainingLimits.records === 0 || remainingLimits.bytes === 0 || signal.aborted) break
+      const packer = await read.fill(
+        limitsPerPartition(remainingLimits, ready.length - index),
+        bytes === 0,
+        reservation,
+        signal,
+      )
       bytes += packer.bytes
       if (read.isRefused) break
-      left = { records: left.records - packer.recordCount, bytes: Math.max(0, limits.bytes - bytes) }
+      remainingLimits = {
+        records: remainingLimits.records - packer.recordCount,
+        bytes: Math.max(0, limits.bytes - bytes),
+      }
     }
   }
 }
@@ -150,30 +159,30 @@ class QueryRead {
   /**
    * Reads until the limits are reached, the log ends or memory is refused. An error that follows some records is left
    * for the next request.
-   * @param isFirst whether the response has no records yet.
+   * @param isResponseEmpty whether the response has no records yet.
    */
   async fill(
     limits: RecordLimits,
-    isFirst: boolean,
+    isResponseEmpty: boolean,
     reservation: Reservation,
     signal: AbortSignal,
   ): Promise<RecordPacker> {
     const reader = this.reader!
-    // Memory for the records of the first read is reserved as required, not optional. Otherwise, under memory
-    // pressure, a batch would be re-read for each of its records.
-    let isRequired = isFirst
+    // Memory for all records of the first read is requested as required rather than optional memory. Otherwise, under
+    // memory pressure, a batch would be re-read for each of its records.
+    let isRequired = isResponseEmpty
     this.isRefused = false
     const admit = (bytes: number): boolean => {
       this.isRefused = !reservation.tryAdd(RECORD_COPIES * bytes, isRequired)
       return !this.isRefused
     }
-    const options = { limits, isOversizeAllowed: isFirst, isDecoded: this.#isDecoded, admit }
+    const options = { limits, isOversizeAllowed: isResponseEmpty, isDecoded: this.#isDecoded, admit }
     const packer = new RecordPacker(this.#query, reader.position, options)
     const costOf = (bytes: number): number => bytes + RECORD_COPIES * Math.min(bytes, packer.bytesLeft)
     this.#packer = packer
     try {
       while (!packer.isFull && !this.isRefused && !signal.aborted && reader.hasMore) {
-        isRequired = isFirst && packer.recordCount === 0
+        isRequired = isResponseEmpty && packer.recordCount === 0
         await reader.whenAllowed()
         const admission = new ReadCharge(reservation, isRequired, costOf)
         try {
@@ -198,7 +207,7 @@ class QueryRead {
   async response(): Promise<PartitionRecords> {
     const { topic, partition, offset } = this.#query
     const error = this.#error
-    const shown =
+    const clientError =
       error === null ? null : await new Promise<StratalogError>((done) => this.#options.errorDelay.report(error, done))
     const { visibleEnd, highWatermark, logStartOffset, leaderEpoch } = this.reader?.bounds() ?? NO_BOUNDS
     return {
@@ -209,9 +218,9 @@ class QueryRead {
       highWatermark,
       logStartOffset,
       leaderEpoch,
-      error: shown,
-      records: shown === null ? (this.#packer?.pieces ?? []) : [],
-      ...(this.#isDecoded && { decoded: shown === null ? (this.#packer?.decoded ?? []) : [] }),
+      error: clientError,
+      records: clientError === null ? (this.#packer?.pieces ?? []) : [],
+      ...(this.#isDecoded && { decoded: clientError === null ? (this.#packer?.decoded ?? []) : [] }),
     }
   }
 }

@@ -131,8 +131,8 @@ function queryMessage(query: RecordQuery): stratalog.v1.RecordQuery.$Properties 
 }
 
 /** All fields of a partition's result except its records, which are already encoded. */
-export function headMessage(answer: PartitionRecords): stratalog.v1.PartitionRecords.$Properties {
-  const { error, records: _, ...head } = answer
+export function headMessage(result: PartitionRecords): stratalog.v1.PartitionRecords.$Properties {
+  const { error, records: _, ...head } = result
   return error === null ? head : { ...head, error: toErrorDetail(error) }
 }
 

@@ -29,7 +29,7 @@ export interface PackerOptions {
   readonly limits: RecordLimits
   /** Whether the first record is packed however large it is. */
   readonly isOversizeAllowed: boolean
-  /** See RecordRequest. */
+  /** Whether the records are collected in `decoded` instead of being encoded. */
   readonly isDecoded: boolean
   /** Reserves the memory for a record before it is packed. If it returns false, the packer counts as full. */
   readonly admit: (bytes: number) => boolean
@@ -51,9 +51,9 @@ export class RecordPacker {
   readonly #limits: RecordLimits
   readonly #isOversizeAllowed: boolean
   readonly #admit: (bytes: number) => boolean
-  #step: PlainRecord[] = []
+  #stepRecords: PlainRecord[] = []
   #stepBytes = 0
-  #walkedCount = 0
+  #visitedCount = 0
 
   constructor(
     name: { readonly topic: string; readonly partition: number },
@@ -100,18 +100,18 @@ export class RecordPacker {
 
   async #addAll(reader: RecordReader): Promise<void> {
     for (let record = reader.next(); record !== null; record = reader.next()) {
-      if (++this.#walkedCount % STEP_RECORDS === 0 || this.#stepBytes >= STEP_BYTES) {
+      if (++this.#visitedCount % STEP_RECORDS === 0 || this.#stepBytes >= STEP_BYTES) {
         this.#endStep()
         await nextTurn()
       }
       if (record.offset < this.position) continue
-      if (!this.#put(record)) break
+      if (!this.#addRecord(record)) break
     }
     this.#endStep()
   }
 
   /** @returns whether more records fit. */
-  #put(record: RecordView): boolean {
+  #addRecord(record: RecordView): boolean {
     const plain = plainRecord(record)
     const bytes = bytesOf(plain)
     const isFirst = this.recordCount === 0 && this.#isOversizeAllowed
@@ -119,7 +119,7 @@ export class RecordPacker {
       this.isFull = true
       return false
     }
-    this.#step.push(plain)
+    this.#stepRecords.push(plain)
     this.#stepBytes += bytes
     this.bytes += bytes
     this.recordCount++
@@ -129,10 +129,10 @@ export class RecordPacker {
   }
 
   #endStep(): void {
-    if (this.#step.length === 0) return
-    if (this.decoded === null) this.pieces.push(encodeRecords(this.#step))
-    else for (const record of this.#step) this.decoded.push(logRecord(record))
-    this.#step = []
+    if (this.#stepRecords.length === 0) return
+    if (this.decoded === null) this.pieces.push(encodeRecords(this.#stepRecords))
+    else for (const record of this.#stepRecords) this.decoded.push(logRecord(record))
+    this.#stepRecords = []
     this.#stepBytes = 0
   }
 }

@@ -34,7 +34,7 @@ export interface RecordResult {
   readonly error: StratalogError | null
 }
 
-/** The limits of a response, or their remainder. */
+/** The maximum number of records and bytes in a response, or in the part of it that is still unfilled. */
 export interface RecordLimits {
   readonly records: number
   readonly bytes: number
@@ -61,7 +61,7 @@ export interface RecordRequest {
   readonly isReplay: boolean
   /** Default `committed`. */
   readonly isolation?: Isolation
-  /** Whether partitions that this broker leads return `decoded`. */
+  /** If true, partitions that this broker leads return their records in `decoded` instead of `records`. */
   readonly isDecoded?: boolean
   /** The read only validates positions. Its records are not sent to the client, and do not count against its quota. */
   readonly isProbe?: boolean

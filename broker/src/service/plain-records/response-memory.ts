@@ -10,9 +10,9 @@ export const MEMORY_TIMEOUT_MS = 10_000
 
 /**
  * Calls `read` until it returns records or completes without being refused memory. Waits for memory between attempts.
- * If `signal` aborts, the result may be empty.
+ * If `signal` aborts, the result may be empty. Errors: OVERLOADED.
  *
- * @param read must not wait for memory itself, and returns null if it could not start. Errors: OVERLOADED.
+ * @param read must not wait for memory itself, and returns null if it could not start.
  */
 export async function readWhenAdmitted(
   request: RecordRequest,

@@ -10,7 +10,7 @@ import { withDecompressionLimit } from '../../runtime/decompression-limit.ts'
 
 /**
  * Decodes one batch and passes its reader to `use`.
- * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of `use`.
+ * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE, and any error from `use`.
  * @param use must not keep the records after it resolves.
  */
 export async function withRecords(

@@ -52,7 +52,7 @@ export interface BatchAppenderOptions {
 /** A partition's delayed errors, and the results that are queued behind them. */
 interface DelayedErrors {
   count: number
-  readonly later: (() => void)[]
+  readonly queuedResults: (() => void)[]
 }
 
 /** Bytes charged per batch in addition to its size, to account for the objects that track it. */
@@ -75,7 +75,7 @@ export class BatchAppender {
 
   /** Whether the client must stop sending until {@link whenUnderBudget} calls back. */
   get isOverBudget(): boolean {
-    return this.#context.connection.produceBudget.isOver
+    return this.#context.connection.produceBudget.isExhausted
   }
 
   /** Calls `listener` once, when half of the budget is free. Only valid while over budget. */
@@ -119,7 +119,7 @@ export class BatchAppender {
     const chargedBytes = batch.length + BATCH_OVERHEAD_BYTES
     produceBudget.acquire(chargedBytes)
     const { written } = this.#options.quotas
-    this.#throttleMs = written.isUsed ? written.spend(this.#context, batch.length) : 0
+    this.#throttleMs = written.hasQuotas ? written.spend(this.#context, batch.length) : 0
     const finish = (outcome: ProduceOutcome): void => {
       done(outcome)
       produceBudget.release(chargedBytes)
@@ -127,15 +127,15 @@ export class BatchAppender {
     const found =
       validateBatchRequest(target, batch) ?? this.#authorizer.authorizationError(target.topic) ?? this.#find(target)
     if (found instanceof StratalogError) {
-      this.#refuse(target, found, finish)
+      this.#reject(target, found, finish)
       return
     }
     const { clock } = this.#options
     if (clock.aheadMs) applyPassedTime(batch, clock.nowMs(), clock.aheadMs)
     found.produce(batch, options, (outcome) => {
-      if (outcome.kind === 'error') this.#refuse(target, outcome.error, finish)
+      if (outcome.kind === 'error') this.#reject(target, outcome.error, finish)
       else if (this.#delayed.size === 0) finish(outcome)
-      else this.#inOrder(target, () => finish(outcome))
+      else this.#deliverInOrder(target, () => finish(outcome))
     })
   }
 
@@ -144,40 +144,40 @@ export class BatchAppender {
     return isInternalTopic(topic) ? internalTopicError(topic) : this.#options.registry.get(topic, partition, topicId)
   }
 
-  #refuse(target: NamedPartition, error: StratalogError, finish: (outcome: ProduceOutcome) => void): void {
+  #reject(target: NamedPartition, error: StratalogError, finish: (outcome: ProduceOutcome) => void): void {
     let isDelayed = false
     let isReported = false
-    const report: ErrorCallback = (shown) => {
+    const report: ErrorCallback = (clientError) => {
       isReported = true
       const { refusals } = this.#options
-      refusals.set(shown.code, (refusals.get(shown.code) ?? 0) + 1)
-      const outcome: ProduceOutcome = { kind: 'error', error: shown }
+      refusals.set(clientError.code, (refusals.get(clientError.code) ?? 0) + 1)
+      const outcome: ProduceOutcome = { kind: 'error', error: clientError }
       if (isDelayed) {
         finish(outcome)
-        this.#release(keyOf(target))
+        this.#onDelayedErrorReported(keyOf(target))
       } else {
-        this.#inOrder(target, () => finish(outcome))
+        this.#deliverInOrder(target, () => finish(outcome))
       }
     }
     this.#options.errorDelay.report(error, report)
     if (isReported) return
     isDelayed = true
-    const delayed = this.#delayed.get(keyOf(target)) ?? { count: 0, later: [] }
+    const delayed = this.#delayed.get(keyOf(target)) ?? { count: 0, queuedResults: [] }
     delayed.count++
     this.#delayed.set(keyOf(target), delayed)
   }
 
-  #inOrder(target: NamedPartition, deliver: () => void): void {
+  #deliverInOrder(target: NamedPartition, deliver: () => void): void {
     const delayed = this.#delayed.get(keyOf(target))
     if (delayed === undefined) deliver()
-    else delayed.later.push(deliver)
+    else delayed.queuedResults.push(deliver)
   }
 
-  #release(key: string): void {
+  #onDelayedErrorReported(key: string): void {
     const delayed = this.#delayed.get(key)
     if (delayed === undefined || --delayed.count > 0) return
     this.#delayed.delete(key)
-    for (const deliver of delayed.later) deliver()
+    for (const deliver of delayed.queuedResults) deliver()
   }
 }
 

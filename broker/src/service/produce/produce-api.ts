@@ -52,23 +52,23 @@ export class ProduceApi {
     const { produceBudget } = context.connection
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.topic)
-    if (quotas.written.isUsed) await quotas.admitWrite(context, () => totalRecordBytes(request.records))
+    if (quotas.written.hasQuotas) await quotas.admitWrite(context, () => totalRecordBytes(request.records))
     return await this.#records.append(produceBudget, request)
   }
 
   /**
    * Returns a new producer id, or the next epoch of the client's existing one. Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
-  async initProducerId(context: RequestContext, known: ProducerIdentity | null): Promise<ProducerIdentity> {
-    const refusal = this.#options.access.refusalUnlessAny(context, PRODUCER_PERMISSIONS)
-    if (refusal !== null) {
+  async initProducerId(context: RequestContext, currentIdentity: ProducerIdentity | null): Promise<ProducerIdentity> {
+    const denial = this.#options.access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS)
+    if (denial !== null) {
       throw new StratalogError(
-        refusal.code,
-        `${refusal.message}, nor to write any topic: a producer needs Write on its topics`,
+        denial.code,
+        `${denial.message}, nor to write any topic: a producer needs Write on its topics`,
       )
     }
     const controller = this.#options.controller()
-    if (known === null) return await controller.allocateProducerId()
-    return await controller.nextProducerEpoch(known.producerId, known.producerEpoch)
+    if (currentIdentity === null) return await controller.allocateProducerId()
+    return await controller.nextProducerEpoch(currentIdentity.producerId, currentIdentity.producerEpoch)
   }
 }

@@ -33,8 +33,8 @@ export class RestoreApi {
 
   /**
    * Writes a range of batches; see RestorePath.restore. This broker must be the partition's leader.
-   * @returns the end offset of the written range (exclusive). Errors: CLUSTER_AUTHORIZATION_FAILED,
-   * NOT_LEADER_OR_FOLLOWER, OVERLOADED, THROTTLING_QUOTA_EXCEEDED.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER, OVERLOADED, THROTTLING_QUOTA_EXCEEDED.
+   * @returns the end offset of the written range (exclusive).
    */
   async restoreBatches(context: RequestContext, target: NamedPartition, range: StoredRange): Promise<number> {
     const { access, registry, errors, quotas } = this.#options

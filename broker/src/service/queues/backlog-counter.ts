@@ -1,9 +1,9 @@
 /**
- * Counts the new jobs that a group is to receive, with a bounded number of reads.
+ * Counts the jobs that a group has yet to receive for the first time, with a bounded number of reads.
  *
  * The first records of each partition are always read. The rest are read only if some records may not count: the group
- * has bindings, or jobs can expire or be addressed to another group. Every offset that was not read counts as a job.
- * Counts are cached in chunks, so repeated calls cover more of the log and become exact.
+ * has bindings (filters on keys and headers), or jobs can expire or be addressed to another group. Every offset that
+ * was not read counts as a job. Counts are cached in chunks, so repeated calls cover more of the log and become exact.
  */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
@@ -35,7 +35,7 @@ const READS_MAX = 100
 export class BacklogCounter {
   readonly #dispatch: JobDispatch
   readonly #reader: JobReader
-  /** By partition, ascending. */
+  /** The cached chunks of each partition, in offset order. */
   #chunks = new Map<number, readonly Chunk[]>()
 
   constructor(dispatch: JobDispatch, reader: JobReader) {
@@ -48,7 +48,10 @@ export class BacklogCounter {
     this.#chunks = new Map()
   }
 
-  /** @param ranges by partition. Errors: those of partitions that cannot be read. */
+  /**
+   * Counts the jobs in each range. Errors: any error from reading a partition.
+   * @param ranges one per partition.
+   */
   async count(ranges: readonly OffsetRange[], nowMs: number): Promise<readonly BacklogCount[]> {
     const budget = { readCount: READS_MAX }
     const counts: BacklogCount[] = []

@@ -10,24 +10,24 @@ import type { FreshCount, FreshJobs, FreshRange } from './fresh-jobs.ts'
 export type GroupOnQueue = QueuePosition & Pick<DetailedBacklog, 'workerCount' | 'waitingWorkerCount' | 'outcomes'>
 
 export interface BacklogReaderOptions {
-  readonly positions: Pick<LogPositions, 'ask'>
+  readonly positions: Pick<LogPositions, 'query'>
   readonly freshJobs: Pick<FreshJobs, 'count'>
 }
 
-/** Sends one request to each leader, in addition to the reads of {@link FreshJobs}. */
+/** Returns each group's backlog. Sends one request to each leader, in addition to the reads of {@link FreshJobs}. */
 export async function readBacklogs(
   { positions, freshJobs }: BacklogReaderOptions,
   groups: readonly GroupOnQueue[],
 ): Promise<readonly DetailedBacklog[]> {
-  const cells = groups.flatMap((group) =>
+  const groupPartitions = groups.flatMap((group) =>
     group.partitions.map((position, partition) => ({ group, partition, position })),
   )
-  const logs = await positions.ask(
-    cells.map(({ group, partition, position }) => {
+  const logs = await positions.query(
+    groupPartitions.map(({ group, partition, position }) => {
       return { topicId: group.topic.topicId, partition, offset: position.firstOpenOffset, timestampMs: null }
     }),
   )
-  const ranges = cells.map(({ group, partition, position }, i): FreshRange => {
+  const ranges = groupPartitions.map(({ group, partition, position }, i): FreshRange => {
     const { logStartOffset = 0, visibleEnd = 0 } = logs[i] ?? {}
     return {
       groupId: group.groupId,
@@ -40,10 +40,10 @@ export async function readBacklogs(
     }
   })
   const fresh = await freshJobs.count(ranges)
-  let next = 0
+  let nextIndex = 0
   return groups.map((group) => {
     const partitions = group.partitions.map((position) => {
-      const i = next++
+      const i = nextIndex++
       const log = logs[i] ?? null
       return log === null ? null : partitionBacklog(position, log, fresh[i]!)
     })

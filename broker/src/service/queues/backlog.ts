@@ -13,7 +13,7 @@ export interface JobCounts {
 
 export interface Backlog {
   readonly queue: string
-  /** A queue's own group is reported even before its first worker connects and creates it. */
+  /** The group with the queue's name is reported even before its first worker connects and creates it. */
   readonly groupId: string
   readonly isPaused: boolean
   /** The number of open worker streams and waiting requests. */
@@ -44,7 +44,7 @@ export function unfinishedCount({ ready, taken, delayed }: JobCounts): number {
   return ready + taken + delayed
 }
 
-/** 0 without unfinished jobs; null if it is unknown. */
+/** The age of the oldest unfinished job; 0 if there is none, null if the age is unknown. */
 export function oldestAgeMs(counts: JobCounts, nowMs: number): number | null {
   if (unfinishedCount(counts) === 0) return 0
   return counts.oldestAtMs === null ? null : Math.max(0, nowMs - counts.oldestAtMs)

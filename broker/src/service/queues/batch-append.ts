@@ -14,7 +14,7 @@ export interface TargetPartition {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
-  /** See ProduceOptions. Leaders of release 0.2.0 ignore it. */
+  /** Bytes by which the batch may exceed the size limit; see ProduceOptions. Leaders of release 0.2.0 ignore it. */
   readonly extraBytes?: number | undefined
 }
 
@@ -52,7 +52,7 @@ const APPEND_BATCH: PeerRequestType<NamedBatch, { readonly baseOffset: number }>
     },
     decode: (bytes) => {
       const headEnd = LENGTH_BYTES + bytes.readUInt32BE(0)
-      // The leader modifies the batch in place.
+      // The batch is copied, because the leader modifies it in place.
       return {
         ...jsonBody(targetSchema).decode(bytes.subarray(LENGTH_BYTES, headEnd)),
         batch: Buffer.from(bytes.subarray(headEnd)),
@@ -70,7 +70,7 @@ export class BatchAppend {
     options.requests.serve(APPEND_BATCH, (request) => this.#produce(request))
   }
 
-  /** Resolves when the batch is committed. Errors: those of the partition and its leader. */
+  /** Resolves when the batch is committed. Errors: any error from the partition or its leader. */
   async append(target: TargetPartition, batch: Buffer): Promise<void> {
     const { errors, requests } = this.#options
     const leaderId = errors.otherLeaderOf(target.topic, target.partition)

@@ -19,11 +19,11 @@ const BACKLOGS_TIMEOUT_MS = 8000
 const TOPICS_TIMEOUT_MS = 2000
 
 export function controlsChangeOf({ paused, rateLimit, bindings }: stratalog.v1.AlterQueueRequest): ControlsChange {
-  const given = controlsOf({ rateLimit: rateLimit ?? null, bindings: bindings?.bindings ?? [] })
+  const controls = controlsOf({ rateLimit: rateLimit ?? null, bindings: bindings?.bindings ?? [] })
   return {
     ...(typeof paused === 'boolean' && { isPaused: paused }),
-    ...(rateLimit && { rateLimit: given.rateLimit }),
-    ...(bindings && { bindings: given.bindings }),
+    ...(rateLimit && { rateLimit: controls.rateLimit }),
+    ...(bindings && { bindings: controls.bindings }),
   }
 }
 

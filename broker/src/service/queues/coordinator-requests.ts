@@ -36,9 +36,9 @@ export class CoordinatorRequests {
   }
 
   /**
-   * Errors: those of the coordinator, and those of the connection to it.
-   * @param isRepeatable whether the request may safely take effect twice. If not, an unknown outcome fails with
-   * NETWORK_EXCEPTION.
+   * Sends a request to the group's coordinator. Errors: any error from the coordinator or the connection to it.
+   * @param options `isRepeatable` (default true) is whether the request may safely take effect twice. If it may not, an
+   * unknown outcome fails with NETWORK_EXCEPTION.
    */
   async send<Request, Result>(
     groupId: string,

@@ -15,7 +15,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { type AccessCaller, type AccessControl, CLUSTER, creationPermissions } from '../../security/access-control.ts'
 
 export interface DeadLetterAccessOptions {
-  readonly access: Pick<AccessControl, 'allows' | 'authorizationError' | 'refusalUnlessAny'>
+  readonly access: Pick<AccessControl, 'allows' | 'authorizationError' | 'authorizationErrorUnlessAny'>
   readonly image: () => Pick<MetadataImage, 'topicsByName'>
   readonly topicDefaults: TopicDefaults
 }
@@ -57,7 +57,7 @@ export class DeadLetterAccess {
     const { access } = this.#options
     const name = topic + DEAD_SUFFIX
     if (access.authorizationError(caller, 'write', 'topic', name) !== null) return false
-    return this.#exists(name) || access.refusalUnlessAny(caller, creationPermissions(name)) === null
+    return this.#exists(name) || access.authorizationErrorUnlessAny(caller, creationPermissions(name)) === null
   }
 
   /**
@@ -78,8 +78,8 @@ export class DeadLetterAccess {
     const name = topic + DEAD_SUFFIX
     const write = { operation: 'write', type: 'topic', name } as const
     const alternatives = this.#exists(name) ? [...creationPermissions(name), write] : creationPermissions(name)
-    const refusal = this.#options.access.refusalUnlessAny(caller, alternatives)
-    if (refusal !== null) throw refusal
+    const denial = this.#options.access.authorizationErrorUnlessAny(caller, alternatives)
+    if (denial !== null) throw denial
   }
 
   /** Whether {@link assertConfigurable} accepts queue settings. Writes nothing to the audit log. */

@@ -51,21 +51,27 @@ export function toDeadLetter({ queue, groupId, dead, content }: FailedJob): JobR
     return text === null ? [] : [{ key: DEAD_HEADERS[name], value: Buffer.from(text) }]
   })
   // If a dead letter fails again in the dead-letter queue, keep its earlier headers. Its redrive needs them.
-  const own = isDeadLetterQueue(queue)
+  const keptHeaders = isDeadLetterQueue(queue)
     ? content.headers
     : content.headers.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX))
-  return { key: content.key, value: content.value, headers: [...own, ...added] }
+  return { key: content.key, value: content.value, headers: [...keptHeaders, ...added] }
 }
 
 /**
+ * Converts a dead letter back to a job, for a redrive (moving it back to its queue).
  * @param queue the queue to which the job returns. After a restore, its name may differ from the one in the headers.
  */
 export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord): RedrivenJob {
-  const lastStart = isDeadLetterQueue(queue) ? headers.findLastIndex((header) => header.key === DEAD_HEADERS.topic) : 0
-  const own = headers.filter((header, index) => index < lastStart || !header.key.startsWith(DEAD_LETTER_HEADER_PREFIX))
+  // A job that returns to a dead-letter queue loses only its last set of dead-letter headers.
+  const removalStartIndex = isDeadLetterQueue(queue)
+    ? headers.findLastIndex((header) => header.key === DEAD_HEADERS.topic)
+    : 0
+  const keptHeaders = headers.filter(
+    (header, index) => index < removalStartIndex || !header.key.startsWith(DEAD_LETTER_HEADER_PREFIX),
+  )
   const partition = Number(textOf(headers, DEAD_HEADERS.partition) ?? 0)
   const job = withHeader(
-    { key, value, headers: own, priority: priorityOf(own, partition) },
+    { key, value, headers: keptHeaders, priority: priorityOf(keptHeaders, partition) },
     JOB_HEADERS.redriven,
     queue,
   )

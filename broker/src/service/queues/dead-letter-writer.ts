@@ -12,14 +12,18 @@ export interface DeadLetterWriterOptions {
    */
   readonly read: (position: JobPosition) => Promise<JobContent | null | undefined>
   readonly onWritten: (dead: DeadJob) => void
-  /** Ends early when {@link isOver} becomes true. */
+  /** Waits for `ms`, or until {@link isOver} becomes true. */
   readonly pause: (ms: number) => Promise<void>
+  /** Whether the writer must stop retrying. */
   readonly isOver: () => boolean
   readonly warn: (error: unknown, text: string) => void
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
-/** The limit per queue and group. Each write is a peer request, and a peer link allows 1,000 in flight in total. */
+/**
+ * Maximum concurrent writes per queue and group. Each write is a peer request, and a peer link allows 1,000 requests in
+ * flight in total.
+ */
 export const WRITES_IN_FLIGHT_MAX = 32
 const WARNING_INTERVAL_MS = 60_000
 const PAUSE_MIN_MS = 1000
@@ -43,7 +47,7 @@ export class DeadLetterWriter {
   }
 
   /** Resolves when the writes in progress have finished, or after `timeoutMs`. */
-  async settled(timeoutMs: number): Promise<void> {
+  async whenFinished(timeoutMs: number): Promise<void> {
     if (this.#running.size > 0) await Promise.race([Promise.all(this.#running), this.#options.pause(timeoutMs)])
   }
 

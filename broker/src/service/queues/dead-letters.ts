@@ -43,15 +43,15 @@ export class DeadLetters {
   }
 
   /**
-   * Resolves when the dead letter is committed. Errors: those of {@link JobWriter} and of creating the topic, with a
-   * message that names the job.
+   * Resolves when the dead letter is committed. Errors: any error from {@link JobWriter} or from creating the topic,
+   * with a message that names the job.
    */
   async add(letter: DeadLetter): Promise<void> {
     const { writer } = this.#options
     const { queue, groupId, id, dead } = letter
     const job = { ...toDeadLetter(letter), priority: 0, jobId: `${groupId}/${id}` }
     try {
-      const topic = await this.#ensure(queue + DEAD_SUFFIX)
+      const topic = await this.#ensureTopic(queue + DEAD_SUFFIX)
       if (writer.isOversized(topic, job)) await writer.append(topic, job, Number.POSITIVE_INFINITY)
       else await writer.put(topic, [job])
     } catch (error) {
@@ -79,7 +79,7 @@ export class DeadLetters {
     }
   }
 
-  async #ensure(name: string): Promise<TopicImage> {
+  async #ensureTopic(name: string): Promise<TopicImage> {
     const { lookup } = this.#options
     try {
       return await lookup.topic(name)

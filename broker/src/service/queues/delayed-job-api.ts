@@ -38,7 +38,7 @@ export interface ListRequest {
   readonly queue: string
   /** True = schedules; false = jobs that run once. */
   readonly schedules: boolean
-  /** 0 = 100. */
+  /** Maximum number of jobs in the page; 0 = the default of 100. */
   readonly count: number
   /** Empty for the first page. */
   readonly pageToken: string
@@ -51,7 +51,7 @@ export interface ListResponse {
 }
 
 const COUNT_MAX = 1000
-const PAGE_COUNT = 100
+const DEFAULT_PAGE_SIZE = 100
 const PAGE_BYTES_MAX = 1024 * 1024
 const ID_LENGTH_MAX = 255
 const REQUEST_ID_LENGTH_MAX = 64
@@ -66,7 +66,7 @@ export class DelayedJobApi {
 
   /**
    * Puts delayed jobs, schedules and jobs with an id.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link assertAcceptable} and
+   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, and any error from {@link assertAcceptable} or
    * {@link Quotas.admitWrite}.
    */
   async put(context: RequestContext, { queue, jobs, requestId }: DelayRequest): Promise<AddedJobs> {
@@ -79,15 +79,16 @@ export class DelayedJobApi {
     if (requestId.length > REQUEST_ID_LENGTH_MAX) {
       throw invalidField('request_id', `request_id has at most ${REQUEST_ID_LENGTH_MAX} characters`)
     }
-    const timed = jobs.map((job) => scheduleOwners.assign(context, checkedJob(queue, job)))
+    const checkedJobs = jobs.map((job) => scheduleOwners.assign(context, checkedJob(queue, job)))
     await this.#assertAccepted(context, queue, jobs)
     await quotas.admitWrite(context, () =>
       jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0),
     )
     // The request id makes retries safe only from this feature level on, when every coordinator supports it.
-    const hasMarker = requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
-    const isRepeatable = hasMarker || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
-    return await delayJobs(coordinators, { queue, jobs: timed, requestId }, isRepeatable)
+    const isDeduplicatedByRequestId =
+      requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
+    const isRepeatable = isDeduplicatedByRequestId || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
+    return await delayJobs(coordinators, { queue, jobs: checkedJobs, requestId }, isRepeatable)
   }
 
   /** @returns whether the job was still waiting. Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST. */
@@ -99,14 +100,15 @@ export class DelayedJobApi {
   }
 
   /**
-   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of {@link Quotas.meterRead}.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, and any error from
+   * {@link Quotas.meterRead}.
    */
   async list(context: RequestContext, { queue, schedules, count, pageToken }: ListRequest): Promise<ListResponse> {
     const { access, coordinators, lookup, quotas } = this.#options
     if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
     access.assert(context, 'read', 'topic', queue)
     if (count > COUNT_MAX) throw invalidField('count', `count is ${count}; at most ${COUNT_MAX} is allowed`)
-    const query = { queue, schedules, count: count || PAGE_COUNT, afterId: afterIdOf(pageToken) }
+    const query = { queue, schedules, count: count || DEFAULT_PAGE_SIZE, afterId: afterIdOf(pageToken) }
     await lookup.topic(queue)
     const read = (quotaBytes: number): Promise<DelayedJobList> => {
       const bytesMax = Math.max(1, Math.min(PAGE_BYTES_MAX, quotaBytes))
@@ -133,7 +135,10 @@ export class DelayedJobApi {
   }
 }
 
-/** Hides a job's owner, because Read on the topic does not authorize the caller to see the names of other users. */
+/**
+ * Hides a job's owner unless the caller is that owner or may describe the cluster. Read on the topic does not authorize
+ * the caller to see the names of other users.
+ */
 export function visibleTo(access: AccessControl, caller: AccessCaller, job: DelayedJobStatus): DelayedJobStatus {
   const isVisible =
     [caller.principal.name, ''].includes(job.owner) || access.allows(caller, 'describe', 'cluster', CLUSTER)

@@ -48,7 +48,7 @@ export const PAGE_JOBS_MAX = 1000
 const PAGE_BYTES = 1024 * 1024
 const MARKER_KEPT_MS = 7 * 24 * 3_600_000
 
-/** No job may be rescheduled or removed while this runs. Errors: StoreError. */
+/** Reads one page of an export. No job may be rescheduled or removed while this runs. Errors: StoreError. */
 export async function readPage(store: JobStore, groupId: string, afterId: string): Promise<DelayedJobPage> {
   const jobs: StoredJob[] = []
   let bytes = 0
@@ -64,8 +64,8 @@ export async function readPage(store: JobStore, groupId: string, afterId: string
 }
 
 /**
- * The store must be current, and stay unchanged until the plan is saved. Errors: INVALID_REQUEST if pages were skipped;
- * StoreError.
+ * Plans the import of one page. The store must be current, and stay unchanged until the plan is saved.
+ * Errors: INVALID_REQUEST if pages were skipped; StoreError.
  */
 export async function planImport(
   store: JobStore,
@@ -89,15 +89,15 @@ export async function planImport(
     dueMs: marker?.dueMs ?? nowMs + MARKER_KEPT_MS,
     value: { ...ID_ONLY, value: Buffer.from(String(count)) },
   })
-  const rest = [...new Map(jobs.slice(doneCount - firstIndex).map((job) => [job.jobId, job])).values()]
+  const remainingJobs = [...new Map(jobs.slice(doneCount - firstIndex).map((job) => [job.jobId, job])).values()]
   const removed: DueJob[] = []
   const added: DueJob[] = marker === null ? [markerAt(0)] : []
-  for (const job of rest) {
+  for (const job of remainingJobs) {
     if (isMarkerId(job.jobId)) throw invalidField('id', `the id ${JSON.stringify(job.jobId)} is reserved`)
-    const present = await store.delayedJob({ groupId, jobId: job.jobId })
+    const existing = await store.delayedJob({ groupId, jobId: job.jobId })
     // A deduplication id left by an earlier topic with this name must not suppress a job.
-    if (present !== null && !replacesWaiting && (!present.value.isPut || job.value.isPut)) continue
-    if (present !== null) removed.push(present)
+    if (existing !== null && !replacesWaiting && (!existing.value.isPut || job.value.isPut)) continue
+    if (existing !== null) removed.push(existing)
     added.push({ groupId, ...job })
   }
   added.push(markerAt(importedCount))

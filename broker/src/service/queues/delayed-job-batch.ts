@@ -19,7 +19,7 @@ const BYTES_MAX = 1024 * 1024
 
 /**
  * Selects the first job and the following ones for the same partition.
- * @param due in due order; not empty.
+ * @param due the due jobs, earliest first; not empty.
  */
 export function nextBatch(due: readonly DueJob[], layout: QueueLayout): JobBatch {
   const partition = partitionOf(due[0]!.value, layout)

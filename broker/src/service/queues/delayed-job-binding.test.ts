@@ -7,14 +7,14 @@ import { StratalogError } from '@stratalog/proto'
 import { turn } from '../../testing/manual-clock.ts'
 import { active } from '../../testing/offsets-partition.ts'
 import { ID_ONLY } from './job-times.ts'
-import { LaterJobs, laterJob, QUEUE } from './test/later-jobs.ts'
+import { DelayedJobsFixture, laterJob, QUEUE } from './test/later-jobs.ts'
 
 const DELAY_MS = 2000
 
-let later: LaterJobs
+let later: DelayedJobsFixture
 
 beforeEach(async () => {
-  later = await LaterJobs.open()
+  later = await DelayedJobsFixture.open()
   await pass(100)
 })
 

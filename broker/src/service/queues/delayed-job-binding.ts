@@ -28,7 +28,7 @@ export class TopicBinding {
   readonly #table: DelayedJobTable
   readonly #topics: TopicView
   readonly #isAlwaysMaintained: () => boolean
-  /** Null while nothing is stored; undefined until that is known. */
+  /** The id of the topic that the stored jobs belong to; null if nothing is stored; undefined while unknown. */
   #topicId: string | null | undefined
 
   /** @param isAlwaysMaintained whether the feature level rules out coordinators of release 0.2.0. */
@@ -54,8 +54,8 @@ export class TopicBinding {
   }
 
   /**
-   * Removes the jobs of a deleted topic. Must run as a DelayedQueue step. Errors: those of the coordinator and of the
-   * controller.
+   * Removes the jobs of a deleted topic. Must run as a DelayedQueue step, so that no other change runs concurrently.
+   * Errors: any error from the coordinator or the controller.
    */
   async refresh(): Promise<void> {
     if (this.isCurrent) return
@@ -73,16 +73,16 @@ export class TopicBinding {
     if (topicId === null || (isReliable && marker.topicId !== topicId)) {
       // Clear the marker first, so that the next coordinator does not adopt the remaining jobs if this term ends
       // midway.
-      await this.#mark('')
+      await this.#writeMarker('')
       await this.#removeAll()
       this.#topicId = null
       return
     }
-    if (marker?.topicId !== topicId || marker.epoch !== null) await this.#mark(topicId)
+    if (marker?.topicId !== topicId || marker.epoch !== null) await this.#writeMarker(topicId)
     this.#topicId = topicId
   }
 
-  /** Prepares for adding jobs. Must run as a step. Errors: UNKNOWN_TOPIC_OR_PARTITION; as {@link refresh}. */
+  /** Prepares for adding jobs. Must run as a step. Errors: UNKNOWN_TOPIC_OR_PARTITION, or see {@link refresh}. */
   async bind(): Promise<void> {
     const { queue } = this.#table
     if (this.#topics.topicIdOf(queue) === null) await this.#topics.catchUp()
@@ -93,11 +93,11 @@ export class TopicBinding {
       throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `the queue ${queue} does not exist`, { topic: queue })
     }
     this.#topicId = undefined
-    await this.#mark(topicId)
+    await this.#writeMarker(topicId)
     this.#topicId = topicId
   }
 
-  async #mark(topicId: string): Promise<void> {
+  async #writeMarker(topicId: string): Promise<void> {
     const marker: Marker = { topicId, epoch: this.#isAlwaysMaintained() ? null : this.#table.active.epoch }
     await this.#table.save({ added: [this.#markerJob(Buffer.from(JSON.stringify(marker)))] })
   }

@@ -3,19 +3,21 @@
  *
  * | Id | Contents |
  * |---|---|
- * | `\0now/ID` | an undelayed job with ID, later only its deduplication id; separate from a schedule with that ID |
- * | `\0redrive/...` | a redriven dead letter, later only its deduplication id |
+ * | `\0now/ID` | an undelayed job with this ID; kept separate from a schedule with the same ID |
+ * | `\0redrive/...` | a redriven dead letter |
  * | `\0request/ID`, `\0import/ID` | a marker that makes a request idempotent |
  * | `\0topic` | a marker with the id of the topic to which the jobs belong |
+ *
+ * Once a job of the first two kinds is enqueued, its entry remains only as a deduplication id.
  *
  * Markers are stored in the same form as deduplication ids. Release 0.2.0 therefore keeps them until they expire, and
  * never enqueues them.
  */
 
-const RESERVED = '\0'
-const IMMEDIATE = '\0now/'
-const REQUEST = '\0request/'
-const IMPORT = '\0import/'
+const RESERVED_PREFIX = '\0'
+const IMMEDIATE_PREFIX = '\0now/'
+const REQUEST_PREFIX = '\0request/'
+const IMPORT_PREFIX = '\0import/'
 const SEQUENCE_DIGITS = 14
 
 export const TOPIC_MARKER_ID = '\0topic'
@@ -23,32 +25,32 @@ export const TOPIC_MARKER_ID = '\0topic'
 export const ID_SUFFIX_BYTES = 9
 
 export function isReservedId(jobId: string): boolean {
-  return jobId.startsWith(RESERVED)
+  return jobId.startsWith(RESERVED_PREFIX)
 }
 
 export function isMarkerId(storedId: string): boolean {
-  return storedId === TOPIC_MARKER_ID || storedId.startsWith(REQUEST) || storedId.startsWith(IMPORT)
+  return storedId === TOPIC_MARKER_ID || storedId.startsWith(REQUEST_PREFIX) || storedId.startsWith(IMPORT_PREFIX)
 }
 
 export function immediateId(jobId: string): string {
-  return IMMEDIATE + jobId
+  return IMMEDIATE_PREFIX + jobId
 }
 
 export function requestMarkerId(requestId: string): string {
-  return REQUEST + requestId
+  return REQUEST_PREFIX + requestId
 }
 
 export function importMarkerId(importId: string): string {
-  return IMPORT + importId
+  return IMPORT_PREFIX + importId
 }
 
 export function redriveId(letterId: string): string {
-  return `${RESERVED}redrive/${letterId}`
+  return `${RESERVED_PREFIX}redrive/${letterId}`
 }
 
 /** The client-visible id of a stored job; null for an id that is internal to the broker. */
 export function publicId(storedId: string): string | null {
-  const jobId = storedId.startsWith(IMMEDIATE) ? storedId.slice(IMMEDIATE.length) : storedId
+  const jobId = storedId.startsWith(IMMEDIATE_PREFIX) ? storedId.slice(IMMEDIATE_PREFIX.length) : storedId
   return isReservedId(jobId) ? null : jobId
 }
 

@@ -17,7 +17,7 @@ import { assertStorable, storedBytes } from './delayed-job-check.ts'
 import { generatedId, ID_SUFFIX_BYTES, immediateId, requestMarkerId } from './delayed-job-ids.ts'
 import { JobPlan } from './delayed-job-plan.ts'
 import type { DelayedJobTable } from './delayed-job-table.ts'
-import { ID_KEPT_MS, ID_ONLY } from './job-times.ts'
+import { ID_ONLY, ID_RETENTION_MS } from './job-times.ts'
 import type { TopicView } from './topic-view.ts'
 
 export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
@@ -30,7 +30,7 @@ export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
   readonly delayMs?: number
   /** Null = generate an id. */
   readonly jobId: string | null
-  /** Whether it is dropped if a job with its id was put recently. */
+  /** If true, the job is dropped as a duplicate if a job with its id was put (enqueued) recently. */
   readonly unlessPut: boolean
 }
 
@@ -76,7 +76,7 @@ export class JobIntake {
   readonly #options: JobIntakeOptions
   readonly #waiting: PutRequest[] = []
   /** Markers that the store may not have applied yet. */
-  readonly #unapplied = new Set<string>()
+  readonly #unappliedMarkerIds = new Set<string>()
   #isDraining = false
   #nextSequence = 1
 
@@ -89,8 +89,9 @@ export class JobIntake {
   }
 
   /**
-   * Resolves when the jobs are committed and those that are due are in the queue, or pending.
-   * Errors: MESSAGE_TOO_LARGE, UNKNOWN_TOPIC_OR_PARTITION; those of {@link DelayedJobTable.save}.
+   * Resolves when the jobs are committed and the due ones are in the queue. If enqueuing takes longer than
+   * {@link PUT_WAIT_MS}, it resolves with `isPending` set.
+   * Errors: MESSAGE_TOO_LARGE, UNKNOWN_TOPIC_OR_PARTITION, and any error from {@link DelayedJobTable.save}.
    * @param requestId empty = none.
    */
   async add(jobs: readonly NewDelayedJob[], requestId: string): Promise<AddedJobs> {
@@ -145,7 +146,10 @@ export class JobIntake {
   async #areIndependent(requests: readonly PutRequest[]): Promise<boolean> {
     if (requests.some(({ jobs }) => jobs.some(({ jobId }) => jobId !== null))) return false
     const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
-    return !markerIds.some((markerId) => this.#unapplied.has(markerId)) && (await this.#findAll(markerIds)).length === 0
+    return (
+      !markerIds.some((markerId) => this.#unappliedMarkerIds.has(markerId)) &&
+      (await this.#findAll(markerIds)).length === 0
+    )
   }
 
   async #storedJobsOf(requests: readonly PutRequest[]): Promise<ReadonlyMap<string, DueJob>> {
@@ -164,14 +168,14 @@ export class JobIntake {
     return found.filter((job) => job !== null)
   }
 
-  /** Starts the save synchronously. */
+  /** Saves the requests' jobs and resolves the requests. The save starts synchronously. */
   async #store(requests: readonly PutRequest[], stored: ReadonlyMap<string, DueJob>): Promise<void> {
     const { table, clock } = this.#options
     const nowMs = clock.nowMs()
     const plan = new JobPlan(stored, nowMs)
-    const idLists = requests.map((request) => this.#plan(plan, request, nowMs))
+    const idLists = requests.map((request) => this.#addToPlan(plan, request, nowMs))
     const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
-    for (const markerId of markerIds) this.#unapplied.add(markerId)
+    for (const markerId of markerIds) this.#unappliedMarkerIds.add(markerId)
     const saved = table.save(plan.change)
     for (const [index, ids] of idLists.entries()) {
       const overdue = ids.flatMap((jobId) => plan.overdue(jobId))
@@ -179,14 +183,14 @@ export class JobIntake {
       requests[index]!.resolve(saved.then(async () => ({ ids, isPending: !(await enqueued) })))
     }
     const forget = (): void => {
-      for (const markerId of markerIds) this.#unapplied.delete(markerId)
+      for (const markerId of markerIds) this.#unappliedMarkerIds.delete(markerId)
     }
     table.whenCurrent().then(forget, forget)
     await saved
   }
 
   /** @returns the ids of the request's jobs. */
-  #plan(plan: JobPlan, { jobs, markerId }: PutRequest, nowMs: number): readonly string[] {
+  #addToPlan(plan: JobPlan, { jobs, markerId }: PutRequest, nowMs: number): readonly string[] {
     const marker = markerId === null ? null : plan.find(markerId)
     if (marker !== null) return idsOf(jobs, seedOf(marker))
     const groupId = this.#options.table.queue
@@ -208,7 +212,7 @@ export class JobIntake {
     }
     if (markerId !== null) {
       const value = { ...ID_ONLY, value: Buffer.from(JSON.stringify(seed)) }
-      plan.set({ groupId, jobId: markerId, dueMs: nowMs + ID_KEPT_MS, value })
+      plan.set({ groupId, jobId: markerId, dueMs: nowMs + ID_RETENTION_MS, value })
     }
     return ids
   }

@@ -20,14 +20,14 @@ export interface DelayedJobQuery {
   readonly count: number
   /** A page ends once it reaches this size. */
   readonly bytesMax: number
-  /** Empty for the first page. */
+  /** The `afterId` of the previous page; empty for the first page. */
   readonly afterId: string
 }
 
 export interface DelayedJobList {
   /** Sorted by id. A page may be short or empty even if more jobs follow. */
   readonly jobs: readonly DelayedJobStatus[]
-  /** Empty on the last page. */
+  /** The stored id after which the next page starts; empty on the last page. */
   readonly afterId: string
 }
 
@@ -58,6 +58,7 @@ export async function listWaiting(table: DelayedJobTable, query: DelayedJobQuery
   let cost = 0
   for await (const entry of table.active.store.delayedEntries(table.queue, afterId)) {
     const jobId = publicId(entry.jobId)
+    // An entry with `isPut` is a marker, or the deduplication id of a job that is already enqueued.
     const mayMatch = jobId !== null && !entry.isPut && entry.isSchedule !== !schedules
     const job = mayMatch ? await table.find(entry.jobId) : null
     if (jobId !== null && job !== null && !job.value.isPut && isSchedule(job.value) === schedules) {

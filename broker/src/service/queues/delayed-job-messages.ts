@@ -117,7 +117,7 @@ export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed:
   requests.serve(LIST_DELAYED_JOBS, ({ queue, ...query }) => delayed.list(queue, query))
 }
 
-/** Errors: those of {@link CoordinatorRequests.send} and {@link DelayedJobs.add}. */
+/** Errors: any error from {@link CoordinatorRequests.send} or {@link DelayedJobs.add}. */
 export async function delayJobs(
   coordinators: Coordinators,
   request: DelayRequest,

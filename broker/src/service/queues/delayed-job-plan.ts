@@ -1,4 +1,8 @@
-/** Decides how new jobs affect stored jobs with the same ids: deduplication, replacement, and redeclared schedules. */
+/**
+ * Decides how new jobs affect stored jobs with the same ids: deduplication, replacement, and redeclared schedules.
+ *
+ * An entry with `isPut` remains after its job was put (enqueued), and only deduplicates the id until its `dueMs`.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
 import { immediateId } from './delayed-job-ids.ts'
@@ -15,7 +19,7 @@ export interface PutRules {
 export class JobPlan {
   readonly #stored: ReadonlyMap<string, DueJob>
   readonly #nowMs: number
-  /** Null = removed. */
+  /** The planned changes by stored id; null = removed. */
   readonly #changed = new Map<string, DueJob | null>()
 
   /** @param stored every stored job with the id of a new job, or with its {@link immediateId}. */
@@ -39,7 +43,7 @@ export class JobPlan {
 
   /** The jobs with this id that are due and not in the queue yet. */
   overdue(jobId: string): readonly DueJob[] {
-    return this.#withId(jobId).filter(({ dueMs, value }) => !value.isPut && dueMs <= this.#nowMs)
+    return this.#entriesWithId(jobId).filter(({ dueMs, value }) => !value.isPut && dueMs <= this.#nowMs)
   }
 
   /** Stores a job or a marker, replacing any entry with the same id. */
@@ -48,7 +52,7 @@ export class JobPlan {
   }
 
   put(job: DueJob, { unlessPut, isRelative }: PutRules): void {
-    if (unlessPut && this.#withId(job.jobId).some((other) => this.#isRecent(other))) return
+    if (unlessPut && this.#entriesWithId(job.jobId).some((other) => this.#isRecent(other))) return
     const former = this.find(job.jobId)
     if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
       // A coordinator of release 0.2.0 looks up only the plain id. Prefer that key while such a coordinator may still
@@ -64,7 +68,7 @@ export class JobPlan {
     }
   }
 
-  #withId(jobId: string): readonly DueJob[] {
+  #entriesWithId(jobId: string): readonly DueJob[] {
     return [this.find(jobId), this.find(immediateId(jobId))].filter((job) => job !== null)
   }
 

@@ -8,7 +8,7 @@
  * and the queue's partition deduplicates it by the producer's sequence. While more jobs are due, the final save of one
  * batch is combined with the first save of the next.
  *
- * Every method must run as a DelayedQueue step, that is, exclusively of other changes to the queue's delayed jobs.
+ * Every method must run as a DelayedQueue step, so that nothing else changes the queue's delayed jobs concurrently.
  */
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
@@ -20,7 +20,7 @@ import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job
 import type { TopicBinding } from './delayed-job-binding.ts'
 import { buildJobBatch, storedBytes } from './delayed-job-check.ts'
 import type { Change, DelayedJobTable } from './delayed-job-table.ts'
-import { ID_KEPT_MS, ID_ONLY, nextRunMs } from './job-times.ts'
+import { ID_ONLY, ID_RETENTION_MS, nextRunMs } from './job-times.ts'
 import type { ScheduleOwners } from './schedule-owners.ts'
 import type { TopicView } from './topic-view.ts'
 
@@ -29,7 +29,7 @@ export interface JobSenderOptions {
   readonly appender: Pick<BatchAppend, 'append'>
   readonly newProducer: () => Promise<ProducerIdentity>
   /** Writes jobs that the queue rejects, such as those that are too large for it, to its dead letters. */
-  readonly giveUp: (queue: string, jobs: readonly DueJob[], error: StratalogError) => Promise<void>
+  readonly deadLetterRejected: (queue: string, jobs: readonly DueJob[], error: StratalogError) => Promise<void>
   readonly scheduleOwners: Pick<ScheduleOwners, 'mayRun' | 'charge'>
   readonly clock: Clock
 }
@@ -86,6 +86,7 @@ export class JobSender {
     const table = this.#table
     const { clock, topicView, scheduleOwners } = this.#options
     const due = await table.due(this.#countMax, unsaved.removed ?? [])
+    // An entry with `isPut` is a deduplication id or a marker, which expires when it is due.
     const expiredIds = due.filter(({ value }) => value.isPut)
     const waiting = due.filter(({ value }) => !value.isPut)
     const change = { ...unsaved, removed: [...(unsaved.removed ?? []), ...expiredIds] }
@@ -105,7 +106,7 @@ export class JobSender {
   /** Advances schedules to their next run without writing a job. */
   async #skip(unsaved: Change, jobs: readonly DueJob[]): Promise<Change> {
     await this.#table.save(unsaved)
-    await this.#table.save(this.#afterRun(jobs))
+    await this.#table.save(this.#changeAfterRun(jobs))
     this.#table.nextDueMs = this.#options.clock.nowMs()
     return NO_CHANGE
   }
@@ -113,7 +114,7 @@ export class JobSender {
   /**
    * Removes jobs that have run. A schedule whose owner is over quota skips runs until the owner is within quota again.
    */
-  #afterRun(jobs: readonly DueJob[]): Change {
+  #changeAfterRun(jobs: readonly DueJob[]): Change {
     const { clock, scheduleOwners } = this.#options
     const nowMs = clock.nowMs()
     const added = jobs.map((job) => nextOf(job, nowMs + scheduleOwners.charge(job.value))).filter((job) => job !== null)
@@ -123,7 +124,7 @@ export class JobSender {
   }
 
   async #dispatch(unsaved: Change, topicId: string, { partition, jobs }: JobBatch): Promise<Change> {
-    const target = targetOf({ topicId, partition })
+    const target = partitionKeyOf({ topicId, partition })
     let producer = this.#producers.get(target)
     if (producer === undefined) {
       producer = { producerId: (await this.#options.newProducer()).producerId, sequence: 0 }
@@ -140,13 +141,13 @@ export class JobSender {
    */
   async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRetry: boolean): Promise<Change> {
     const table = this.#table
-    const { clock, giveUp } = this.#options
+    const { clock, deadLetterRejected } = this.#options
     const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRetry)
     if (
       error !== null &&
       (['QUEUE_FULL', 'UNKNOWN_TOPIC_ID'].includes(error.code) || PRODUCER_ID_ERRORS.has(error.code))
     ) {
-      if (error.code !== 'QUEUE_FULL') this.#producers.delete(targetOf(dispatch))
+      if (error.code !== 'QUEUE_FULL') this.#producers.delete(partitionKeyOf(dispatch))
       table.nextDueMs = clock.nowMs() + RETRY_MS
       return { dispatch: null }
     }
@@ -157,13 +158,13 @@ export class JobSender {
     }
     this.#countMax = Math.min(DUE_COUNT_MAX, this.#countMax * 2)
     if (error !== null) {
-      await giveUp(table.queue, jobs, error)
-      await table.save({ ...this.#afterRun(jobs), dispatch: null })
+      await deadLetterRejected(table.queue, jobs, error)
+      await table.save({ ...this.#changeAfterRun(jobs), dispatch: null })
       return NO_CHANGE
     }
     const sequence = (dispatch.sequence + dispatch.jobIds.length) % 2 ** 31
-    this.#producers.set(targetOf(dispatch), { producerId: dispatch.producerId, sequence })
-    return { ...this.#afterRun(jobs), dispatch: null }
+    this.#producers.set(partitionKeyOf(dispatch), { producerId: dispatch.producerId, sequence })
+    return { ...this.#changeAfterRun(jobs), dispatch: null }
   }
 
   /**
@@ -221,7 +222,7 @@ function isTransient({ code, retriable }: StratalogError): boolean {
   return retriable || code === 'UNKNOWN_TOPIC_ID' || code === 'UNKNOWN_TOPIC_OR_PARTITION'
 }
 
-function targetOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'partition'>): string {
+function partitionKeyOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'partition'>): string {
   return `${topicId}-${partition}`
 }
 
@@ -229,5 +230,5 @@ function targetOf({ topicId, partition }: Pick<JobDispatch, 'topicId' | 'partiti
 function nextOf({ value, ...job }: DueJob, nowMs: number): DueJob | null {
   const dueMs = nextRunMs(value, job.dueMs, nowMs)
   if (dueMs !== null) return { ...job, dueMs, value }
-  return value.keepsId ? { ...job, dueMs: nowMs + ID_KEPT_MS, value: ID_ONLY } : null
+  return value.keepsId ? { ...job, dueMs: nowMs + ID_RETENTION_MS, value: ID_ONLY } : null
 }

@@ -2,8 +2,8 @@
  * One queue's stored jobs during one term of its coordinator: writes changes to the groups' log and finds the jobs that
  * are due.
  *
- * The store lags behind the log, so queries hide jobs whose removal is committed but not applied. A job's name here is
- * its due time, sequence number and id (see `nameOf`).
+ * The store lags behind the log, so queries hide jobs whose removal is committed but not applied. In this file, a job's
+ * "name" is a key made of its due time, sequence number and id (see `nameOf`).
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
@@ -21,7 +21,7 @@ export interface RemovedJob extends DelayedJobTime {
 export interface Change {
   readonly removed?: readonly RemovedJob[]
   readonly added?: readonly DueJob[]
-  /** Null = the dispatch is complete. */
+  /** The batch of due jobs that is about to be written to the queue; null = that write is complete. */
   readonly dispatch?: JobDispatch | null
 }
 
@@ -44,7 +44,7 @@ export class DelayedJobTable {
   #saving: Promise<unknown> = Promise.resolve()
   #isScanning = false
   /** The store position at which the next scan resumes; null = the beginning. See DueQuery. */
-  #from: string | null = null
+  #scanPosition: string | null = null
   /** All jobs due up to this time have been found, except those added after the scan. */
   #scannedUntilMs = 0
   #scanRestartCount = 0
@@ -72,22 +72,22 @@ export class DelayedJobTable {
   }
 
   /**
-   * The first jobs that are due, in order. One call at a time.
+   * Returns the first jobs that are due, in order. Calls must not overlap.
    * @param unsaved removals that are still to be saved.
    */
   async due(countMax: number, unsaved: readonly RemovedJob[]): Promise<readonly DueJob[]> {
-    const over = new Set(unsaved.map(nameOf))
+    const unsavedNames = new Set(unsaved.map(nameOf))
     const nowMs = this.#clock.nowMs()
-    const lateCount = this.#scanRestartCount
+    const restartCountBefore = this.#scanRestartCount
     this.#isScanning = true
     this.#scannedUntilMs = Math.max(nowMs, this.#scannedUntilMs)
     this.nextDueMs = Number.POSITIVE_INFINITY
     const isOver = (job: DelayedJobTime): boolean =>
-      over.has(nameOf(job)) || this.#removals.some(({ names }) => names.has(nameOf(job)))
+      unsavedNames.has(nameOf(job)) || this.#removals.some(({ names }) => names.has(nameOf(job)))
     try {
-      const query = { groupId: this.queue, untilMs: nowMs, countMax, from: this.#from, isOver }
+      const query = { groupId: this.queue, untilMs: nowMs, countMax, from: this.#scanPosition, isOver }
       const { jobs, from, nextDueMs } = await this.active.store.dueJobs(query)
-      if (this.#scanRestartCount === lateCount) this.#from = from
+      if (this.#scanRestartCount === restartCountBefore) this.#scanPosition = from
       this.nextDueMs = Math.min(this.nextDueMs, nextDueMs ?? Number.POSITIVE_INFINITY)
       return jobs
     } finally {
@@ -104,9 +104,9 @@ export class DelayedJobTable {
     const names = new Set(jobs.map(nameOf))
     if (names.size === 0) return true
     const { promise, resolve } = withResolvers<boolean>()
-    let leftCount = names.size
+    let remainingCount = names.size
     const onRemoved = (): void => {
-      if (--leftCount === 0) resolve(true)
+      if (--remainingCount === 0) resolve(true)
     }
     for (const name of names) this.#waiters.set(name, (this.#waiters.get(name) ?? new Set()).add(onRemoved))
     const cancel = this.#clock.schedule(timeoutMs, () => resolve(false))
@@ -120,7 +120,7 @@ export class DelayedJobTable {
   }
 
   /**
-   * Resolves when the change is committed. Errors: those of the coordinator; NETWORK_EXCEPTION if the outcome is
+   * Resolves when the change is committed. Errors: any error from the coordinator; NETWORK_EXCEPTION if the outcome is
    * unknown.
    */
   save(change: Change): Promise<void> {
@@ -176,7 +176,7 @@ export class DelayedJobTable {
   }
 
   #restartScan(): void {
-    this.#from = null
+    this.#scanPosition = null
     this.#scanRestartCount++
   }
 

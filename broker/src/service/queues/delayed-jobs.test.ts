@@ -6,16 +6,16 @@ import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { turn } from '../../testing/manual-clock.ts'
-import { LaterJobs, laterJob, QUEUE } from './test/later-jobs.ts'
+import { DelayedJobsFixture, laterJob, QUEUE } from './test/later-jobs.ts'
 
 const DAY_MS = 24 * 3_600_000
 const LATE_MS_MAX = 1000
 
-let later: LaterJobs
+let later: DelayedJobsFixture
 let startMs: number
 
 beforeEach(async () => {
-  later = await LaterJobs.open()
+  later = await DelayedJobsFixture.open()
   startMs = later.clock.nowMs()
 })
 

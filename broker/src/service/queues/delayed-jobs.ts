@@ -53,7 +53,7 @@ export class DelayedJobs {
     return await this.#queueOf(queue).count()
   }
 
-  /** Null for a job that is in the queue already, or unknown. */
+  /** Returns a waiting job; null if it is already in the queue or unknown. */
   async find(queue: string, jobId: string): Promise<DelayedJobStatus | null> {
     return await this.#queueOf(queue).find(jobId)
   }
@@ -75,7 +75,7 @@ export class DelayedJobs {
     return await this.#queueOf(queue).import(request)
   }
 
-  /** The result must be used before the next tick, which drops unused queues. */
+  /** Returns the queue's delayed jobs. The result must be used before the next tick, which drops unused queues. */
   #queueOf(queue: string): DelayedQueue {
     return this.#queueIn(this.#options.coordinator.activeOf(queue), queue)
   }

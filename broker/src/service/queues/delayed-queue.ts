@@ -46,7 +46,7 @@ export class DelayedQueue {
   #stepCount = 0
   /** False until a step has succeeded, and after one has failed. */
   #isRecovered = false
-  #isPutting = false
+  #isEnqueuing = false
   #retryAtMs = 0
   #lastWarning = ''
 
@@ -58,7 +58,14 @@ export class DelayedQueue {
     this.#options = options
     this.#table = table
     this.#binding = binding
-    this.#intake = new JobIntake({ table, binding, topics, clock, storesSequences, step: (task) => this.#step(task) })
+    this.#intake = new JobIntake({
+      table,
+      binding,
+      topics,
+      clock,
+      storesSequences,
+      step: (task) => this.#runStep(task),
+    })
     this.#sender = new JobSender(table, binding, options)
   }
 
@@ -72,16 +79,16 @@ export class DelayedQueue {
     return this.#intake.add(jobs, requestId)
   }
 
-  /** @returns whether the job was still waiting. Errors: those of the coordinator. */
+  /** @returns whether the job was still waiting. Errors: any error from the coordinator. */
   async cancel(jobId: string): Promise<boolean> {
-    return await this.#step(async () => {
+    return await this.#runStep(async () => {
       const job = await findWaiting(this.#table, jobId)
       if (job !== null) await this.#table.save({ removed: [job] })
       return job !== null
     })
   }
 
-  /** Counts the waiting jobs. Errors, as for `find` and `list`: those of the coordinator, StoreError. */
+  /** Counts the waiting jobs. Errors (also for `find` and `list`): StoreError, or any coordinator error. */
   async count(): Promise<number> {
     await this.#whenCurrent()
     return await this.#table.count.get()
@@ -99,23 +106,23 @@ export class DelayedQueue {
   }
 
   /**
-   * Runs as a step, so that any job missing from the page because it was due is already in the queue. Errors: those of
-   * the coordinator.
+   * Exports one page of jobs. It runs as a step, so that a job that became due is either in the page or already in the
+   * queue. Errors: any error from the coordinator.
    */
   async export(afterId: string): Promise<DelayedJobPage> {
     const { active, queue } = this.#table
-    return await this.#step(async () => {
+    return await this.#runStep(async () => {
       await this.#table.whenCurrent()
       return await readPage(active.store, queue, afterId)
     })
   }
 
-  /** Errors: MESSAGE_TOO_LARGE, UNKNOWN_TOPIC_OR_PARTITION; those of {@link planImport} and of the coordinator. */
+  /** Errors: MESSAGE_TOO_LARGE, UNKNOWN_TOPIC_OR_PARTITION; any error from {@link planImport} or the coordinator. */
   async import(request: DelayedJobImport): Promise<ImportProgress> {
     const { active, queue } = this.#table
     for (const { value } of request.jobs) assertStorable(queue, value)
     const jobs = this.#storesSequences ? request.jobs : request.jobs.map(({ sequence: _, ...job }) => job)
-    return await this.#step(async () => {
+    return await this.#runStep(async () => {
       if (jobs.length > 0) {
         // The restore has just created the topic, possibly through another broker.
         await this.#options.topicView.tryCatchUp()
@@ -128,22 +135,22 @@ export class DelayedQueue {
     })
   }
 
-  /** Enqueues the jobs that are due, and removes those of a deleted topic. Never rejects. */
+  /** Enqueues the jobs that are due, and removes the jobs of a deleted topic. Never rejects. */
   async putDue(): Promise<void> {
     const { clock } = this.#options
     const hasWork = (): boolean =>
       !this.#binding.isCurrent || (!this.#binding.isEmpty && this.#table.nextDueMs <= clock.nowMs())
-    if (this.#isPutting || !hasWork() || clock.monotonicMs() < this.#retryAtMs) return
-    this.#isPutting = true
+    if (this.#isEnqueuing || !hasWork() || clock.monotonicMs() < this.#retryAtMs) return
+    this.#isEnqueuing = true
     try {
-      while (hasWork()) await this.#step(() => this.#sender.sendDue(() => this.#stepCount > 1))
+      while (hasWork()) await this.#runStep(() => this.#sender.sendDue(() => this.#stepCount > 1))
       this.#lastWarning = ''
     } catch (error) {
-      this.#report(error)
+      this.#warnOnce(error)
       this.#table.nextDueMs = 0
       this.#retryAtMs = clock.monotonicMs() + RETRY_MS
     } finally {
-      this.#isPutting = false
+      this.#isEnqueuing = false
     }
   }
 
@@ -152,7 +159,7 @@ export class DelayedQueue {
   }
 
   /** Logs a failure that a retry will not fix, once. */
-  #report(error: unknown): void {
+  #warnOnce(error: unknown): void {
     const isTransient = this.#table.active.isOver || (isStratalogError(error) && error.retriable)
     if (isTransient || messageOf(error) === this.#lastWarning) return
     this.#lastWarning = messageOf(error)
@@ -164,7 +171,7 @@ export class DelayedQueue {
     if (!this.#binding.isCurrent) await this.#exclusively(() => this.#binding.refresh())
   }
 
-  #step<Result>(task: () => Promise<Result>): Promise<Result> {
+  #runStep<Result>(task: () => Promise<Result>): Promise<Result> {
     return this.#exclusively(async () => {
       const wasRecovered = this.#isRecovered
       this.#isRecovered = false

@@ -36,7 +36,7 @@ export function openDelayedServices(options: DelayedServicesOptions): DelayedSer
     ...producing,
     features: featureGate(() => image().featureLevel),
     topicView: topicViewOf(options),
-    giveUp: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),
+    deadLetterRejected: (queue, jobs, error) => deadLetters.addRejected(queue, jobs, error),
   })
   serveDelayedJobs(requests, delayed)
   return { delayed, deadLetters, writer }

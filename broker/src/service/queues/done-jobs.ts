@@ -45,7 +45,7 @@ const WARNING_INTERVAL_MS = 3_600_000
 
 export class DoneJobs {
   readonly #options: DoneJobsOptions
-  /** By topic id. */
+  /** The groups' cached progress, by topic id. */
   readonly #recentStarts = new Map<string, Promise<GroupStarts | null>>()
   /** The ids of topics for which a warning was recently logged. */
   readonly #recentlyWarned = new Set<string>()
@@ -62,22 +62,23 @@ export class DoneJobs {
   }
 
   /**
-   * @param from by partition, the offset below which jobs are already deleted.
-   * @returns the same offsets after the deletion. Errors: those of unreachable brokers and of the partition leaders.
+   * Deletes the jobs that all groups have finished. Errors: any error from the coordinators or the partition leaders.
+   * @param deletedEnds by partition, the offset below which jobs are already deleted.
+   * @returns the same offsets after the deletion.
    */
-  async delete(topic: QueueTopic, from: readonly number[]): Promise<readonly number[]> {
+  async delete(topic: QueueTopic, deletedEnds: readonly number[]): Promise<readonly number[]> {
     const { cluster } = this.#options
     const { topicId } = topic
-    const starts = await this.#starts(topic)
-    // Until the queue's own group has started, all jobs are still waiting for it.
-    if (starts === null || !starts.hasOwn) return from
+    const starts = await this.#queryStarts(topic)
+    // Until the group with the queue's name has started, all jobs are still waiting for it.
+    if (starts === null || !starts.hasOwn) return deletedEnds
     return await Promise.all(
-      from.map(async (deletedEnd, partition) => {
-        const done = firstUnfinished(starts, partition)
-        if (!Number.isFinite(done) || done <= deletedEnd) return deletedEnd
+      deletedEnds.map(async (deletedEnd, partition) => {
+        const finishedEnd = firstUnfinished(starts, partition)
+        if (!Number.isFinite(finishedEnd) || finishedEnd <= deletedEnd) return deletedEnd
         try {
-          await cluster.deleteRecords({ topicId, partition, beforeOffset: done, validateOnly: false })
-          return done
+          await cluster.deleteRecords({ topicId, partition, beforeOffset: finishedEnd, validateOnly: false })
+          return finishedEnd
         } catch (error) {
           // The next round retries the deletion.
           if (isStratalogError(error) && error.retriable) return deletedEnd
@@ -110,7 +111,7 @@ export class DoneJobs {
     const { clock, logger } = this.#options
     const recent = this.#recentStarts.get(topicId)
     if (recent !== undefined) return recent
-    const starts = this.#starts({ name, topicId, partitionCount: partitions.length })
+    const starts = this.#queryStarts({ name, topicId, partitionCount: partitions.length })
       .catch((err: unknown) => {
         if (!isStratalogError(err)) logger.error({ topic: name, err }, 'the progress of queue groups could not be read')
         return null
@@ -120,8 +121,8 @@ export class DoneJobs {
     return starts
   }
 
-  /** Null unless the responses cover all groups. Errors: those of brokers that do not respond. */
-  async #starts({ name, topicId, partitionCount }: QueueTopic): Promise<GroupStarts | null> {
+  /** Queries the coordinators for the groups' progress; null unless all groups are covered. Throws if a query fails. */
+  async #queryStarts({ name, topicId, partitionCount }: QueueTopic): Promise<GroupStarts | null> {
     const { locator, requests } = this.#options
     const coordinators = locator.coordinatorsByPartition()
     if (coordinators === null) return null
@@ -154,9 +155,10 @@ function firstUnfinished({ groups }: GroupStarts, partition: number): number {
 }
 
 /**
- * Whether a topic keeps all jobs because no worker has started yet. A dedicated queue waits for its own group. Any
- * other topic waits only for its first group, because the group with its name may never exist. A topic that only
- * inherits the broker default does not wait, because that default also applies to topics that are not queues.
+ * Whether a topic keeps all jobs because no worker has started yet. A topic that deletes finished jobs waits for the
+ * group with its name. Any other topic waits only for its first group, because the group with its name may never exist.
+ * A topic that only inherits `queue.unfinished.jobs` from the broker default does not wait, because that default also
+ * applies to topics that are not queues.
  */
 function awaitsFirstWorker({ configs }: TopicImage, { groups, hasOwn }: GroupStarts): boolean {
   if (configs.get('queue.done.jobs') === 'delete') return !hasOwn

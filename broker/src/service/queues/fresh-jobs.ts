@@ -2,8 +2,8 @@
  * Counts the fresh jobs of a group: those that were never dispatched. Offsets alone do not give that number, because
  * control batches, aborted transactions and jobs for other groups have offsets too.
  *
- * The first records are read, and each offset beyond them counts as a job. A scan is reused until the group's position
- * changes, so a queue that is empty or stalled needs no reads.
+ * A scan reads the first records of a range and counts their jobs exactly; each remaining offset counts as one job. A
+ * scan is reused until the group's position changes, so a queue that is empty or stalled needs no reads.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { compileBindings } from '../../coordinator/queues/bindings.ts'
@@ -28,7 +28,7 @@ export interface FreshRange {
 export interface FreshCount {
   /** An upper bound if the range was not read to its end. */
   readonly count: number
-  /** Null if no job of the group was read. */
+  /** The group's first fresh job; null if no job of the group was read. */
   readonly first: { readonly offset: number; readonly timestampMs: number } | null
   /** Whether the range starts with a job that is not for the group. */
   readonly startsWithForeignJob: boolean
@@ -52,18 +52,18 @@ export interface FreshJobsOptions {
   readonly clock: Clock
 }
 
-/** A scan stops after finding this many jobs of the group. */
+/** The size of one read. The scan of a group without bindings also stops after finding this many jobs. */
 const JOB_COUNT_MAX = 1000
-/** Limits per call. Ranges that one call does not reach are read first in the next. */
+/** Limits for one call of `count`. Ranges that one call does not reach are read first in the next. */
 const READS_MAX = 256
 const READS_PER_RANGE_MAX = 16
 const READ_MS_MAX = 1000
 const CONCURRENT_READS = 4
-const UNUSED_MS_MAX = 10 * 60_000
+const SCAN_IDLE_MS_MAX = 10 * 60_000
 
 export class FreshJobs {
   readonly #options: FreshJobsOptions
-  /** By topic id, partition and group. */
+  /** Cached scans, keyed by topic id, partition and group. */
   readonly #scans = new Map<string, Scan>()
 
   constructor(options: FreshJobsOptions) {
@@ -82,23 +82,23 @@ export class FreshJobs {
     })
   }
 
-  /** Drops the scans of groups and topics that are gone. To be called periodically. */
+  /** Drops scans that have long been unused, such as those of deleted groups. To be called periodically. */
   prune(): void {
     const nowMs = this.#options.clock.monotonicMs()
-    for (const [key, { usedAtMs }] of this.#scans) if (nowMs - usedAtMs > UNUSED_MS_MAX) this.#scans.delete(key)
+    for (const [key, { usedAtMs }] of this.#scans) if (nowMs - usedAtMs > SCAN_IDLE_MS_MAX) this.#scans.delete(key)
   }
 
   #scanOf({ groupId, topic, partition, bindings, finishedEarly, startOffset }: FreshRange): Scan {
     const key = `${topic.topicId}/${partition}/${groupId}`
     const usedAtMs = this.#options.clock.monotonicMs()
-    const former = this.#scans.get(key)
-    const isSame = former?.startOffset === startOffset && former.bindings === bindings
-    if (isSame && former.finishedEarlyCount === finishedEarly.size) return Object.assign(former, { usedAtMs })
+    const cached = this.#scans.get(key)
+    const isSame = cached?.startOffset === startOffset && cached.bindings === bindings
+    if (isSame && cached.finishedEarlyCount === finishedEarly.size) return Object.assign(cached, { usedAtMs })
     const scan = {
       startOffset,
       bindings,
       finishedEarlyCount: finishedEarly.size,
-      readAtMs: former?.readAtMs ?? 0,
+      readAtMs: cached?.readAtMs ?? 0,
       usedAtMs,
       endOffset: startOffset,
       jobCount: 0,

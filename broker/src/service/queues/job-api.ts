@@ -26,9 +26,9 @@ export interface JobApiOptions {
 }
 
 export interface ListJobs extends NamedQueue {
-  /** Null = any. */
+  /** Lists only jobs in this state; null = any state. */
   readonly state: JobState | null
-  /** 0 = 100. */
+  /** The page size; 0 selects the default of 100. */
   readonly count: number
   /** Empty = the first page. */
   readonly pageToken: string
@@ -51,7 +51,7 @@ export interface FoundJob {
   readonly delayed: DelayedJobStatus | null
 }
 
-const COUNT = { default: 100, max: 1000 }
+const PAGE_SIZE = { default: 100, max: 1000 }
 const ID_LENGTH_MAX = 255
 
 export class JobApi {
@@ -61,13 +61,13 @@ export class JobApi {
     this.#options = options
   }
 
-  /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of authorization and of the coordinator. */
+  /** Errors: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, authorization errors and coordinator errors. */
   async list(context: RequestContext, request: ListJobs): Promise<ListedJobs> {
     const { access, coordinators, quotas, image } = this.#options
     const { state, count, pageToken } = request
     const name = authorizeQueue(access, context, request)
     assertQueueControls(image())
-    if (count > COUNT.max) throw invalidField('count', `count is ${count}; at most ${COUNT.max} is allowed`)
+    if (count > PAGE_SIZE.max) throw invalidField('count', `count is ${count}; at most ${PAGE_SIZE.max} is allowed`)
     const after = positionOf(pageToken)
     if (after === null && pageToken !== '')
       throw invalidField('page_token', 'page_token is not from a previous response')
@@ -75,7 +75,7 @@ export class JobApi {
       const page = await coordinators.send(name.groupId, LIST_JOBS, {
         ...name,
         state,
-        count: count || COUNT.default,
+        count: count || PAGE_SIZE.default,
         after,
       })
       const jobs = firstWithin(page.jobs, Math.max(1, bytesMax), ({ job }) => job.content)
@@ -88,7 +88,7 @@ export class JobApi {
   /** Errors: as {@link list}. */
   async get(context: RequestContext, request: NamedJob): Promise<FoundJob> {
     const { access, coordinators, quotas } = this.#options
-    const name = await this.#jobName(context, request)
+    const name = await this.#authorizeJob(context, request)
     const find = async (): Promise<FoundJob> => {
       // Check the delayed jobs before the queue, so that a job that becomes due in between is still found.
       const delayed = await this.#findDelayed(name)
@@ -100,18 +100,18 @@ export class JobApi {
 
   /**
    * Cancels a delayed job or a schedule, which requires Write on the topic; otherwise finishes the job for the group.
-   * @returns false for a job that is finished or unknown. Errors: as {@link list}; NETWORK_EXCEPTION if it may have
-   * been removed.
+   * Errors: as {@link list}; NETWORK_EXCEPTION if it is unknown whether the job was removed.
+   * @returns false for a job that is finished or unknown.
    */
   async remove(context: RequestContext, request: NamedJob): Promise<boolean> {
     const { coordinators, queues } = this.#options
-    const name = await this.#jobName(context, request)
+    const name = await this.#authorizeJob(context, request)
     if ((await this.#findDelayed(name)) !== null && (await queues.cancel(context, name.queue, name.jobId))) return true
-    // A retry could remove another job with the same put id.
+    // The request is not retried, because a retry could remove another job that was put with the same id.
     return await coordinators.send(name.groupId, REMOVE_JOB, name, { isRepeatable: false })
   }
 
-  async #jobName(context: RequestContext, request: NamedJob): Promise<JobName> {
+  async #authorizeJob(context: RequestContext, request: NamedJob): Promise<JobName> {
     const { access, image, lookup } = this.#options
     const { id } = request
     const name = authorizeQueue(access, context, request)

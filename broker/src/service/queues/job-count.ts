@@ -4,8 +4,8 @@ export class JobCount {
   #count: number | null = null
   /** Jobs that changed during the scan, and whether each now exists. */
   #changes: Map<string, boolean> | null = null
-  /** Ids of jobs that are enqueued but not yet removed from the store. */
-  readonly #putIds = new Set<string>()
+  /** Ids of jobs that were written to the queue but are not yet removed from the store. */
+  readonly #enqueuedIds = new Set<string>()
   #counting: Promise<void> | null = null
 
   /** @param storedIds yields the ids of all jobs that were stored before the call. */
@@ -24,17 +24,17 @@ export class JobCount {
 
   async get(): Promise<number> {
     while (this.#count === null) await (this.#counting ?? this.#countUpTo(Number.POSITIVE_INFINITY))
-    return this.#count - this.#putIds.size
+    return this.#count - this.#enqueuedIds.size
   }
 
-  /** Must be called for each job that is enqueued for the last time, before it is removed. */
+  /** Excludes a job from the count. Must be called when its last run is enqueued, before it leaves the store. */
   put(jobId: string): void {
-    this.#putIds.add(jobId)
+    this.#enqueuedIds.add(jobId)
   }
 
   /** Must be called for each added or removed job, in the order of the changes. */
   changed(jobId: string, exists: boolean): void {
-    if (!exists) this.#putIds.delete(jobId)
+    if (!exists) this.#enqueuedIds.delete(jobId)
     this.#changes?.set(jobId, exists)
     if (this.#count !== null) this.#count += exists ? 1 : -1
   }

@@ -13,7 +13,7 @@ export interface JobFeedOptions {
   /** Called after jobs or offsets were passed to the dispatch. */
   readonly onRead: () => void
   readonly onTopicDeleted: (error: StratalogError) => void
-  /** Ends early when the queue closes. */
+  /** Sleeps for `ms`, or until the queue closes. */
   readonly pause: (ms: number) => Promise<void>
   readonly isClosed: () => boolean
   readonly warn: (error: unknown, text: string) => void
@@ -52,7 +52,7 @@ export class JobFeed {
     for (const { nextOffset } of options.dispatch.ledgers) this.addPartition(nextOffset)
   }
 
-  /** Whether jobs that are already in the log are being read. */
+  /** Whether a read of existing records, as opposed to a long poll for new ones, is in flight. */
   get isCatchingUp(): boolean {
     return this.#partitions.some(({ isReading }) => isReading)
   }
@@ -83,17 +83,17 @@ export class JobFeed {
     this.#options.dispatch.dropDeleted(partition, offset)
   }
 
-  /** Prefetches new jobs for the partitions that have few in memory, unless a read is already in flight. */
+  /** Prefetches new jobs for each partition that has few jobs in memory and no read in flight. */
   readAhead(): void {
     const behind: number[] = []
-    const current: number[] = []
+    const caughtUp: number[] = []
     for (const [partition, { isReading, isPolling }] of this.#partitions.entries()) {
       if (isReading || !this.#options.dispatch.needsMore(partition)) continue
       if (this.isBehind(partition)) behind.push(partition)
-      else if (!isPolling) current.push(partition)
+      else if (!isPolling) caughtUp.push(partition)
     }
     if (behind.length > 0) void this.#read(behind, 'isReading')
-    if (current.length > 0) void this.#read(current, 'isPolling')
+    if (caughtUp.length > 0) void this.#read(caughtUp, 'isPolling')
   }
 
   /** Reads all partitions' end offsets, then confirms the job order for `ticket`. See DispatchEffects.confirmation. */
@@ -101,13 +101,13 @@ export class JobFeed {
     const { dispatch, reader, onRead, pause, isClosed } = this.#options
     while (!isClosed()) {
       try {
-        for (const [partition, end] of (await reader.ends()).entries()) this.#noteEnd(partition, end)
+        for (const [partition, end] of (await reader.ends()).entries()) this.#updateEndOffset(partition, end)
         dispatch.confirmOrder(ticket)
         onRead()
         return
       } catch (error) {
         if (!isStratalogError(error)) throw error
-        this.#report(error)
+        this.#handleError(error)
         await pause(RETRY_PAUSE_MS)
       }
     }
@@ -137,7 +137,7 @@ export class JobFeed {
     const responses = await reader.read(partitions, positions, limits)
     const hasMoved = partitions.some((partition, i) => responses[i]!.nextOffset > positions[partition]!)
     const failed = partitions.filter((partition, i) => {
-      const isAccepted = this.#accept(partition, positions[partition]!, responses[i]!)
+      const isAccepted = this.#applyResponse(partition, positions[partition]!, responses[i]!)
       // A new leader may not have reached the end that its predecessor reported.
       const isStuck = responses[i]!.error === null && state === 'isReading' && !hasMoved && this.isBehind(partition)
       return !isAccepted || isStuck
@@ -154,10 +154,11 @@ export class JobFeed {
   }
 
   /**
+   * Applies one partition's read response: passes its jobs to the dispatch and advances the position.
    * @param offset the start offset of the read; the position may have moved since.
    * @returns whether reading may continue immediately.
    */
-  #accept(
+  #applyResponse(
     partition: number,
     offset: number,
     { jobs, nextOffset, logStartOffset, visibleEnd, error }: ReadJobs,
@@ -165,24 +166,27 @@ export class JobFeed {
     const feed = this.#partitions[partition]!
     const isDeleted = error?.code === 'OFFSET_OUT_OF_RANGE' && logStartOffset > offset
     if (error !== null && !isDeleted) {
-      this.#report(error)
+      this.#handleError(error)
       return false
     }
     this.noteLogStart(partition, logStartOffset)
     if (isDeleted) return true
     const { position } = feed
-    this.#options.dispatch.addFresh(partition, position > offset ? jobs.filter((job) => job.offset >= position) : jobs)
+    this.#options.dispatch.addNewJobs(
+      partition,
+      position > offset ? jobs.filter((job) => job.offset >= position) : jobs,
+    )
     feed.position = Math.max(position, nextOffset)
-    this.#noteEnd(partition, visibleEnd)
+    this.#updateEndOffset(partition, visibleEnd)
     return true
   }
 
-  #noteEnd(partition: number, endOffset: number): void {
+  #updateEndOffset(partition: number, endOffset: number): void {
     const feed = this.#partitions[partition]!
     feed.endOffset = Math.max(feed.endOffset ?? 0, endOffset)
   }
 
-  #report(error: StratalogError): void {
+  #handleError(error: StratalogError): void {
     const { onTopicDeleted, isClosed, warn } = this.#options
     if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION' || error.code === 'UNKNOWN_TOPIC_ID') onTopicDeleted(error)
     else if (!error.retriable && !isClosed()) warn(error, 'the jobs of a queue cannot be read')

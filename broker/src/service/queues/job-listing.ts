@@ -33,8 +33,9 @@ interface Chunk {
 
 /** Maximum reads for one page, or for one partition of a peek. */
 const READS_MAX = 100
-/** A page can exceed this by one job, and must stay below the 4 MiB that gRPC clients accept by default. */
+/** The page size limit, which one job may exceed. Keeps pages below the 4 MiB that gRPC clients accept by default. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024
+/** The number of new jobs per partition that `hasExpired` inspects. */
 const INSPECTED_COUNT = 100
 const PEEK_BYTES_MAX = 16 * 1024 * 1024
 /** The time limit of a search by id. Shorter than the timeout of a forwarded request. */
@@ -47,7 +48,7 @@ export class JobListing {
     this.#options = options
   }
 
-  /** Errors: those of partitions that cannot be read. */
+  /** Returns one page of jobs. Throws the partition's error if a partition cannot be read. */
   async list({ state, count, after }: JobQuery): Promise<JobPage> {
     const { ledgers } = this.#options.dispatch
     const jobs: JobStatus[] = []
@@ -69,8 +70,8 @@ export class JobListing {
   }
 
   /**
-   * The first jobs of each partition, interleaved. Returns fewer than `count` if they are large, or follow many jobs of
-   * other groups.
+   * Returns the first jobs of each partition, interleaved. May return fewer than `count` if the jobs are large, or if
+   * many jobs for other groups precede them.
    */
   async peek(count: number): Promise<readonly Delivery[]> {
     const { ledgers } = this.#options.dispatch
@@ -93,7 +94,7 @@ export class JobListing {
 
   /**
    * @param id `PARTITION@OFFSET`, or the id with which the job was put, which selects the first job with that id.
-   * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; those of partitions that cannot be read.
+   * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; any error from reading a partition.
    */
   async find(id: string): Promise<JobStatus | null> {
     const position = positionOf(id)
@@ -101,7 +102,7 @@ export class JobListing {
     return await this.#findAtPosition(position)
   }
 
-  /** Whether one of the first new jobs of a partition has expired. Errors: those of partitions that cannot be read. */
+  /** Whether one of the first new jobs of a partition has expired. Throws if a partition cannot be read. */
   async hasExpired(): Promise<boolean> {
     const { dispatch, reader, nowMs } = this.#options
     const { policy } = dispatch
@@ -142,7 +143,8 @@ export class JobListing {
   }
 
   /**
-   * Reads only the ranges that have open or new jobs.
+   * Yields a partition's unfinished jobs, one chunk per read. Reads only the ranges that have open jobs (dispatched
+   * but unfinished) or new jobs (never dispatched).
    * @param firstCount the number of records in the first read.
    */
   async *#scan(
@@ -153,15 +155,15 @@ export class JobListing {
   ): AsyncGenerator<Chunk, void> {
     const { dispatch, reader, nowMs } = this.#options
     const ledger = dispatch.ledgers[partition]!
-    const [startMs, firstNew] = [nowMs(), ledger.nextOffset]
+    const [startMs, firstNewOffset] = [nowMs(), ledger.nextOffset]
     const open = [...ledger.openJobs()].filter((job) => state === null || stateOf(job, startMs) === state)
     const offsets = open.map(({ offset }) => offset).sort((a, b) => a - b)
-    const hasNew = state === null || state === 'ready'
+    const includesNewJobs = state === null || state === 'ready'
     let [position, next, count] = [startOffset, 0, firstCount]
     for (;;) {
       while (next < offsets.length && offsets[next]! < position) next++
-      if (next === offsets.length && !hasNew) return
-      position = offsets[next] ?? Math.max(position, firstNew)
+      if (next === offsets.length && !includesNewJobs) return
+      position = offsets[next] ?? Math.max(position, firstNewOffset)
       const read = await reader.readFrom(partition, position, count)
       if (read.nextOffset <= position) return
       const jobs = read.jobs.flatMap(({ offset, content }) => this.#statusOf({ partition, offset }, content) ?? [])
@@ -177,8 +179,8 @@ export class JobListing {
     const { partition, offset } = jobPosition
     const { policy } = dispatch
     const ledger = dispatch.ledgers[partition]!
-    const known = dispatch.openJob(jobPosition)
-    const job = known?.job
+    const tracked = dispatch.openJob(jobPosition)
+    const job = tracked?.job
     if (job === undefined ? offset < ledger.nextOffset || ledger.isFinishedEarly(offset) : isCondemned(job)) return null
     const nowMs = this.#options.nowMs()
     const state = job === undefined ? 'ready' : stateOf(job, nowMs)
@@ -197,8 +199,8 @@ export class JobListing {
       },
       state,
       retryAtMs: state === 'delayed' ? job!.deadlineMs : null,
-      progress: known?.progress ?? null,
-      lastError: known?.lastError ?? null,
+      progress: tracked?.progress ?? null,
+      lastError: tracked?.lastError ?? null,
     }
   }
 }

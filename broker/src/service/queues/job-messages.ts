@@ -1,5 +1,6 @@
 /**
- * The status of single jobs as protobuf messages, and the requests about them that brokers forward (feature level 3).
+ * Converts job statuses to and from protobuf messages, and defines the peer requests that list, find and remove jobs
+ * (feature level 3).
  */
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'

@@ -40,12 +40,13 @@ const READ_BYTES_MAX = 1024 * 1024
 /** Time to wait for partition leader elections. */
 const RETRY_TIMEOUT_MS = 5000
 const RETRY_MS = 50
+/** The abort reason with which a completed read releases its memory. */
 const READ_FINISHED = new StratalogError('CANCELLED')
 
 export class JobReader {
   readonly #options: JobReaderOptions
   readonly #closing: AbortSignal
-  /** Grows with the topic. */
+  /** Updated by the reader's owner when partitions are added to the topic. */
   partitionCount: number
 
   /** @param closing aborts reads that are waiting. */
@@ -56,8 +57,8 @@ export class JobReader {
   }
 
   /**
-   * Never rejects: errors are reported per partition.
-   * @param positions by partition.
+   * Reads jobs from the given partitions. Errors are reported per partition instead of by rejecting.
+   * @param positions the offsets to read from, indexed by partition number.
    */
   async read(
     partitions: readonly number[],
@@ -93,9 +94,8 @@ export class JobReader {
   }
 
   /**
-   * The first jobs at or after `offset`, skipping deleted records; none beyond the end. Retries while the leader
-   * changes.
-   * Errors: those of the partition.
+   * Reads the first jobs at or after `offset`, skipping deleted records. Returns no jobs if `offset` is beyond the end
+   * of the log. Retries during a leader change, and throws any other error of the partition.
    */
   async readFrom(partition: number, offset: number, count: number): Promise<ReadJobs> {
     const { clock } = this.#options
@@ -118,8 +118,7 @@ export class JobReader {
   }
 
   /**
-   * The start and the exclusive end of each partition's log. Errors: those of the first partition that does not
-   * respond.
+   * The start and the exclusive end of each partition's log. Throws the error of the first partition that fails.
    */
   async bounds(): Promise<readonly { readonly startOffset: number; readonly endOffset: number }[]> {
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { anchor: 'latest' }))
@@ -128,7 +127,8 @@ export class JobReader {
   }
 
   /**
-   * The offset of each partition's first record in the last `lastMs`, or its end offset. Errors: as for {@link ends}.
+   * For each partition, the offset of the first record that is at most `lastMs` old, or the end offset if there is
+   * none. Errors: as for {@link ends}.
    */
   async offsetsSince(lastMs: number): Promise<readonly number[]> {
     const timestampMs = Math.max(0, this.#options.clock.nowMs() - lastMs)
@@ -137,7 +137,7 @@ export class JobReader {
     return responses.map(({ jobs, visibleEnd }) => jobs[0]?.offset ?? visibleEnd)
   }
 
-  /** Retries while leaders change. Errors: those of the first partition that does not respond. */
+  /** Runs a query, retrying during leader changes. Throws the error of the first partition that fails. */
   async #queryAll(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + RETRY_TIMEOUT_MS
@@ -182,13 +182,13 @@ export class JobReader {
 function jobOf({ offset, timestamp, key, value, headers }: LogRecord): ReadJob {
   const content = {
     timestampMs: timestamp,
-    key: copied(key),
-    value: copied(value),
-    headers: headers.map((header) => ({ key: header.key, value: copied(header.value) })),
+    key: copyBytes(key),
+    value: copyBytes(value),
+    headers: headers.map((header) => ({ key: header.key, value: copyBytes(header.value) })),
   }
   return { offset, content }
 }
 
-function copied(bytes: Uint8Array | null): Buffer | null {
+function copyBytes(bytes: Uint8Array | null): Buffer | null {
   return bytes === null ? null : Buffer.from(bytes)
 }

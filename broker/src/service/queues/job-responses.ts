@@ -11,7 +11,8 @@
  * the job is dead-lettered, the caller receives the reason.
  *
  * Every reader of the topic sees the correlation id, so knowing it does not authorize a response. The id ends with the
- * name of the queue that the request was sent to, and only a user who may work in that queue's own group may respond.
+ * name of the queue that the request was sent to, and only a user who is authorized for that queue's own group (the
+ * group with the queue's name) may respond.
  */
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
@@ -74,9 +75,9 @@ export class JobResponses {
 
   /**
    * Enqueues the job and resolves with the worker's response. Errors: JOB_FAILED with the worker's reason;
-   * REQUEST_TIMED_OUT and CANCELLED, after which the job is still processed; OVERLOADED; those of
+   * REQUEST_TIMED_OUT and CANCELLED, after which the job is still processed; OVERLOADED; any error from
    * ProduceApi.appendRecords.
-   * @param partition null = any, or by key.
+   * @param partition the job's partition; if null, it is chosen by key, or freely for a job without a key.
    */
   async request(
     context: RequestContext,
@@ -86,9 +87,10 @@ export class JobResponses {
     if (timeoutMs > TIMEOUT_MS.max) {
       throw invalidField('timeout_ms', `timeout_ms is ${timeoutMs}; at most ${TIMEOUT_MS.max} is allowed`)
     }
-    const given = job.headers ?? []
-    const taken = given.find(({ key }) => key === REPLY_TO || key === CORRELATION_ID)
-    if (taken !== undefined) throw invalidField('headers', `the header ${taken.key} is reserved for the broker`)
+    const callerHeaders = job.headers ?? []
+    const reservedHeader = callerHeaders.find(({ key }) => key === REPLY_TO || key === CORRELATION_ID)
+    if (reservedHeader !== undefined)
+      throw invalidField('headers', `the header ${reservedHeader.key} is reserved for the broker`)
     if (this.#callers.size >= CALLER_COUNT_MAX) {
       throw new StratalogError(
         'OVERLOADED',
@@ -105,7 +107,7 @@ export class JobResponses {
     const onAbort = (): void => reject(new StratalogError('CANCELLED'))
     context.signal.addEventListener('abort', onAbort, { once: true })
     this.#callers.set(id, { resolve, reject })
-    const headers = [...given, headerOf(REPLY_TO, `broker:${brokerId}`), headerOf(CORRELATION_ID, id)]
+    const headers = [...callerHeaders, headerOf(REPLY_TO, `broker:${brokerId}`), headerOf(CORRELATION_ID, id)]
     const request = { topic: queue, partition, acks: 'all', timeoutMs: 0, records: [{ ...job, headers }] } as const
     this.#put(context, request, () => this.#callers.has(id)).catch(reject)
     try {
@@ -119,14 +121,14 @@ export class JobResponses {
 
   /**
    * Delivers a worker's response. Resolves when the caller has received it or has disconnected.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link
-   * Quotas.admitWrite}.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST; any error from
+   * {@link Quotas.admitWrite}.
    */
   async answer(context: RequestContext, queue: string, answer: JobResponse): Promise<void> {
     const { access, quotas } = this.#options
-    const requested = queueOf(answer.correlationId) ?? queue
-    access.assert(context, 'read', 'topic', requested)
-    access.assert(context, 'read', 'group', requested)
+    const requestQueue = queueOf(answer.correlationId) ?? queue
+    access.assert(context, 'read', 'topic', requestQueue)
+    access.assert(context, 'read', 'group', requestQueue)
     if ((answer.value?.length ?? 0) > RESPONSE_BYTES_MAX) {
       throw invalidField(
         'value',

@@ -19,9 +19,9 @@ export const ID_ONLY: DelayedJob = {
 }
 
 /** The deduplication window for the ids of enqueued jobs and of requests. */
-export const ID_KEPT_MS: number = 5 * 60_000
-const EVERY_MS_MIN = 1000
-/** The latest date that sorts correctly in the store's keys: about the year 33,000. */
+export const ID_RETENTION_MS: number = 5 * 60_000
+const INTERVAL_MS_MIN = 1000
+/** The latest due time that sorts correctly in the store's keys: about the year 33,000. */
 export const DUE_MS_MAX = 999_999_999_999_999
 const UTC = 'UTC'
 
@@ -31,8 +31,8 @@ export function isSchedule({ everyMs, cron }: RunTimes): boolean {
 
 /** The first run at or after `fromMs`. Errors: INVALID_REQUEST. */
 export function firstRunMs({ everyMs, cron, timeZone }: RunTimes, fromMs: number): number {
-  if (everyMs !== 0 && everyMs < EVERY_MS_MIN) {
-    throw invalidField('every_ms', `every_ms is ${everyMs}; it must be 0, or ${EVERY_MS_MIN} or more`)
+  if (everyMs !== 0 && everyMs < INTERVAL_MS_MIN) {
+    throw invalidField('every_ms', `every_ms is ${everyMs}; it must be 0, or ${INTERVAL_MS_MIN} or more`)
   }
   if (everyMs > DUE_MS_MAX) throw invalidField('every_ms', `every_ms is ${everyMs}; at most ${DUE_MS_MAX} is allowed`)
   if (cron === '') {

@@ -29,7 +29,8 @@ const THROTTLED_MS_MAX = 30_000
 const THROTTLED_STEP_MS = 250
 
 /**
- * @param respond called once; synchronously if jobs are available.
+ * Starts a long poll for the worker.
+ * @param respond called exactly once, and synchronously if jobs are available.
  * @returns a function that ends the wait.
  */
 export function waitForJobs(

@@ -49,18 +49,19 @@ export class JobWriter {
   }
 
   /**
-   * Resolves when the jobs are committed. They wait at the coordinator while the topic is full. Errors: those of the
-   * coordinator.
+   * Writes jobs through the topic's coordinator, and resolves when they are committed. They wait at the coordinator
+   * while the topic is full. Throws any error from the coordinator.
    */
   async put({ name }: TopicImage, jobs: readonly MovedJob[]): Promise<void> {
     const { coordinators, clock } = this.#options
-    const now = { everyMs: 0, cron: '', timeZone: '', dueMs: clock.nowMs(), delayMs: 0, unlessPut: true }
-    const request = { queue: name, jobs: jobs.map((job) => ({ ...job, ...now })), requestId: '' }
+    const dueNow = { everyMs: 0, cron: '', timeZone: '', dueMs: clock.nowMs(), delayMs: 0, unlessPut: true }
+    const request = { queue: name, jobs: jobs.map((job) => ({ ...job, ...dueNow })), requestId: '' }
     await delayJobs(coordinators, request, true)
   }
 
   /**
-   * Resolves when the job is committed. Errors: MESSAGE_TOO_LARGE, QUEUE_FULL and others of the partition.
+   * Appends a job directly to its partition, and resolves when it is committed.
+   * Errors: MESSAGE_TOO_LARGE, QUEUE_FULL, and any other error from the partition.
    * @param allowedExcess bytes by which its batch may exceed `max.message.bytes`.
    */
   async append(topic: TopicImage, job: PrioritizedJob, allowedExcess: number): Promise<void> {

@@ -20,11 +20,11 @@ export class LeadershipLease {
   readonly #requestConfirmation: (confirmed: () => void) => void
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   readonly #onConfirmed: () => void
-  #untilMs = Number.NEGATIVE_INFINITY
+  #expiresAtMs = Number.NEGATIVE_INFINITY
   #isConfirming = false
   #hasWaitingCaller = false
-  /** True while {@link #onConfirmed} runs after a confirmation. */
-  #isFresh = false
+  /** True while {@link #onConfirmed} runs after a timely confirmation. The lease counts as valid during that call. */
+  #isJustConfirmed = false
 
   /**
    * @param requestConfirmation see ReplicatedLog.confirmLeadership.
@@ -41,11 +41,11 @@ export class LeadershipLease {
   }
 
   isValid(): boolean {
-    if (this.#isFresh) return true
+    if (this.#isJustConfirmed) return true
     const nowMs = this.#clock.monotonicMs()
     // Renew the lease before it expires, so that frequent callers never wait.
-    if (!this.#isConfirming && nowMs >= this.#untilMs - LEASE_MS / 2) this.#confirm(nowMs)
-    const isValid = nowMs < this.#untilMs
+    if (!this.#isConfirming && nowMs >= this.#expiresAtMs - LEASE_MS / 2) this.#confirm(nowMs)
+    const isValid = nowMs < this.#expiresAtMs
     if (!isValid) this.#hasWaitingCaller = true
     return isValid
   }
@@ -64,10 +64,10 @@ export class LeadershipLease {
     }
     const cancel = this.#clock.schedule(RETRY_MS, end)
     this.#requestConfirmation(() => {
-      this.#untilMs = Math.max(this.#untilMs, requestedMs + LEASE_MS)
-      this.#isFresh = this.#clock.monotonicMs() < requestedMs + CONFIRMATION_AGE_MS_MAX
+      this.#expiresAtMs = Math.max(this.#expiresAtMs, requestedMs + LEASE_MS)
+      this.#isJustConfirmed = this.#clock.monotonicMs() < requestedMs + CONFIRMATION_AGE_MS_MAX
       end()
-      this.#isFresh = false
+      this.#isJustConfirmed = false
     })
   }
 }

@@ -6,11 +6,12 @@ import { NO_CONTROLS } from '../../coordinator/queues/queue-types.ts'
 import type { Queue } from './queue.ts'
 
 export class OpenQueues {
-  /** By coordinator term, then by topic id and group. */
+  /** Keyed by the active coordinator, of which there is one per leadership term, then by topic id and group. */
   readonly #queues = new Map<ActiveCoordinator, Map<string, Queue>>()
 
   /**
-   * Applies the group's controls to a queue that was just opened, now and whenever they change.
+   * Registers a newly opened queue. Applies the group's controls (pause, rate limit and bindings) to it now, and again
+   * whenever they change.
    * @returns the queue.
    */
   add(active: ActiveCoordinator, groupId: string, topicId: string, queue: Queue): Queue {

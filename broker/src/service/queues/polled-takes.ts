@@ -1,7 +1,8 @@
 /**
  * Serves polling workers (HTTP, TakeJobs) on the broker that the client is connected to.
  *
- * Invariant: jobs that are known not to have reached the client are released, so that they use no attempt.
+ * Invariant: jobs that are known not to have reached the client are released, so that the failed delivery does
+ * not count as an attempt.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Delivery, JobResult } from '../../coordinator/queues/queue-types.ts'
@@ -17,7 +18,7 @@ export interface PolledTakeOptions extends TakeSender {
 
 /**
  * Takes jobs from the coordinator. Returns none if the caller disconnects or loses its dead-letter permission.
- * Errors: those of revoked access.
+ * Throws if the caller's access is revoked during the wait.
  */
 export async function pollJobs(
   options: PolledTakeOptions,
@@ -28,16 +29,16 @@ export async function pollJobs(
   const { queue, groupId, waitMs } = request
   const { signal } = context
   if (signal.aborted) return []
-  const isOutdated = (): boolean => request.mayDeadLetter && !deadLetterAccess.allows(context, queue)
-  const caller = { groupId, signal, interruptions: [interruptionOf(context, isOutdated)] }
-  const taking = cancellableTake(options, caller, async (takeId) => {
+  const hasLostDeadLetterAccess = (): boolean => request.mayDeadLetter && !deadLetterAccess.allows(context, queue)
+  const caller = { groupId, signal, interruptions: [interruptionOf(context, hasLostDeadLetterAccess)] }
+  const pendingTake = cancellableTake(options, caller, async (takeId) => {
     const timeoutMs = TAKE_JOBS.timeoutMs + waitMs
     const taken = await coordinators.send(groupId, TAKE_JOBS, { ...request, takeId }, { timeoutMs })
     if (taken.length > 0) await pollSockets()
     return taken
   })
-  const deliveries = await whileAuthorized(context, taking, (unsent) => giveBack(options, request, unsent))
-  if (signal.aborted || isOutdated()) {
+  const deliveries = await whileAuthorized(context, pendingTake, (unsent) => giveBack(options, request, unsent))
+  if (signal.aborted || hasLostDeadLetterAccess()) {
     giveBack(options, request, deliveries)
     return []
   }

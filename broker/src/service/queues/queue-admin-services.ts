@@ -48,8 +48,8 @@ export class QueueAdminServices {
   }
 
   /**
-   * Advances groups with bindings past the jobs that they exclude. Only an open queue does that, so a group without
-   * workers would otherwise block the deletion of those jobs.
+   * Advances each group that has bindings (job filters) past the jobs that its bindings exclude. Jobs are skipped only
+   * while the queue is open, so a group without workers would otherwise block the deletion of those jobs.
    */
   async #advanceBoundGroups(): Promise<void> {
     if (this.#isAdvancing) return

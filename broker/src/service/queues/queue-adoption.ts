@@ -40,7 +40,7 @@ export interface QueueShape {
   readonly replicationFactor: number
   /** Whether a job waits until the earlier jobs of its key are finished. */
   readonly byKey: boolean
-  /** Whether its partitions are priorities. */
+  /** Whether the queue has one partition per priority. */
   readonly priorities: boolean
 }
 
@@ -60,7 +60,7 @@ const PROPAGATION_POLL_MS = 10
 
 export class QueueAdoption {
   readonly #options: QueueAdoptionOptions
-  /** Warnings that were logged. Each is logged once, because HTTP clients trigger it with every request. */
+  /** Warnings that were logged. Each is logged only once, because HTTP clients would trigger it on every request. */
   readonly #logged = new Set<string>()
 
   constructor(options: QueueAdoptionOptions) {
@@ -73,11 +73,11 @@ export class QueueAdoption {
       await this.#keepUnfinishedJobs(context, topic),
       wanted.byKey ? await this.#orderByKey(context, topic) : null,
       wanted.priorities ? await this.#addPriorities(context, topic) : null,
-      await this.#matchPartitionCount(context, this.#current(topic), wanted.partitionCount),
+      await this.#matchPartitionCount(context, this.#latestImageOf(topic), wanted.partitionCount),
       replicationWarning(topic, wanted.replicationFactor),
     ].filter((warning) => warning !== null)
-    for (const warning of warnings) this.#log(topic, warning)
-    return { topic: this.#current(topic), warnings }
+    for (const warning of warnings) this.#warnOnce(topic, warning)
+    return { topic: this.#latestImageOf(topic), warnings }
   }
 
   /** Protects unfinished jobs from retention and compaction. Like the steps below, returns a warning or null. */
@@ -100,7 +100,7 @@ export class QueueAdoption {
   async #orderByKey(context: RequestContext, topic: TopicImage): Promise<string | null> {
     if (resolveTopicConfig(topic.configs, this.#options.topicDefaults).queueOrder === 'key') return null
     const obstacle = await this.#configure(context, topic, 'queue.order', 'key')
-    if (obstacle === null) await this.#propagate()
+    if (obstacle === null) await this.#awaitPropagation()
     return obstacle && `queue ${topic.name} has no order by key: queue.order=key was not set, because ${obstacle}`
   }
 
@@ -112,9 +112,9 @@ export class QueueAdoption {
       (hasPriorities ? null : this.#configObstacle(context, topic, 'queue.priorities', 'yes')) ??
       (await this.#resize(context, topic, PRIORITY_COUNT, hasPriorities)) ??
       (hasPriorities ? null : await this.#configure(context, topic, 'queue.priorities', 'yes'))
-    if (obstacle === null) await this.#propagate()
+    if (obstacle === null) await this.#awaitPropagation()
     // A concurrent request may have added the priorities and put a job, which makes this request's resize fail.
-    const { configs: latest, partitions: latestPartitions } = this.#current(topic)
+    const { configs: latest, partitions: latestPartitions } = this.#latestImageOf(topic)
     if (latest.get('queue.priorities') === 'yes' && latestPartitions.length >= PRIORITY_COUNT) return null
     return obstacle && `priorities were not added to queue ${name}, because ${obstacle}`
   }
@@ -126,7 +126,7 @@ export class QueueAdoption {
       configs.get('queue.priorities') === 'yes'
         ? 'its partitions are priorities'
         : await this.#resize(context, topic, wanted)
-    if (obstacle === null) await this.#propagate()
+    if (obstacle === null) await this.#awaitPropagation()
     return (
       obstacle && `the partition count of queue ${name} stays ${partitions.length}, not ${wanted}, because ${obstacle}`
     )
@@ -134,7 +134,7 @@ export class QueueAdoption {
 
   /**
    * Resizes only a topic without records, because resizing moves keys to other partitions and cannot be undone.
-   * @param mayHaveJobs skips the check for records; for topics in which keys do not select the partition.
+   * @param mayHaveJobs skips the check for records. Used for topics in which keys do not select the partition.
    */
   async #resize(
     context: RequestContext,
@@ -157,7 +157,7 @@ export class QueueAdoption {
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      return this.#current(topic).partitions.length === partitionCount && mustGrow ? null : failureOf(error)
+      return this.#latestImageOf(topic).partitions.length === partitionCount && mustGrow ? null : failureOf(error)
     }
   }
 
@@ -176,7 +176,10 @@ export class QueueAdoption {
     }
   }
 
-  /** Writes nothing to the audit log, because the user has not requested the change explicitly. */
+  /**
+   * Returns the reason why the setting may not be changed, or null. A denial is not written to the audit log, because
+   * the user has not requested the change explicitly.
+   */
   #configObstacle(context: RequestContext, { name, configs }: TopicImage, key: string, value: string): Obstacle {
     const { access, deadLetterAccess, topicDefaults } = this.#options
     if (!access.allows(context, 'alter-configs', 'topic', name)) return 'the user has no AlterConfigs permission on it'
@@ -189,7 +192,7 @@ export class QueueAdoption {
    * Waits briefly until all brokers have the change, so that the caller's next request is not served with the old
    * configuration.
    */
-  async #propagate(): Promise<void> {
+  async #awaitPropagation(): Promise<void> {
     const { cluster, image, clock } = this.#options
     const { metadataOffset } = image()
     const untilMs = clock.monotonicMs() + PROPAGATION_MS_MAX
@@ -201,11 +204,11 @@ export class QueueAdoption {
     await Promise.all([...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => waitFor(brokerId)))
   }
 
-  #current(topic: TopicImage): TopicImage {
+  #latestImageOf(topic: TopicImage): TopicImage {
     return this.#options.image().topicsById.get(topic.topicId) ?? topic
   }
 
-  #log({ name, topicId }: TopicImage, warning: string): void {
+  #warnOnce({ name, topicId }: TopicImage, warning: string): void {
     const key = `${topicId} ${warning}`
     if (this.#logged.has(key)) return
     if (this.#logged.size >= LOGGED_COUNT_MAX) this.#logged.clear()

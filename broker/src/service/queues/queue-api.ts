@@ -1,7 +1,7 @@
 /**
  * Work queues: a topic whose records are jobs, and a group whose workers share them.
  *
- * A worker that holds a stream is served by the group's coordinator. Other requests are forwarded to it.
+ * A streaming worker connects directly to the group's coordinator. Other requests are forwarded to the coordinator.
  */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { PRIORITIES } from '../../coordinator/queues/priorities.ts'
@@ -87,7 +87,7 @@ export interface WorkSession {
 
 const LOCK_MS = { default: 30_000, min: 1000, max: 12 * 3_600_000 }
 const COUNT_MAX = 1000
-const PEEK_COUNT = 10
+const DEFAULT_PEEK_COUNT = 10
 const WAIT_MS_MAX = 300_000
 
 export class QueueApi {
@@ -107,7 +107,10 @@ export class QueueApi {
     return this.#options.clock.nowMs()
   }
 
-  /** Errors: those of {@link JobResponses.request}; UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * Enqueues a job and resolves with the worker's response.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION; any error from {@link JobResponses.request}.
+   */
   async request(context: RequestContext, request: JobRequest): Promise<Buffer | null> {
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.queue)
@@ -120,7 +123,7 @@ export class QueueApi {
 
   /**
    * Adds a streaming worker. Must be called on the group's coordinator. Errors: NOT_COORDINATOR with its address;
-   * INVALID_REQUEST; those of {@link QueueTopics.ensureExistsForWorker} and {@link QueueHost.open}.
+   * INVALID_REQUEST; any error from {@link QueueTopics.ensureExistsForWorker} and {@link QueueHost.open}.
    */
   async join(
     context: RequestContext,
@@ -128,7 +131,7 @@ export class QueueApi {
     handlers: Omit<WorkerOptions, 'lockMs' | 'isBound' | 'mayDeadLetter' | 'budget'>,
   ): Promise<WorkSession> {
     const name = authorizeQueue(this.#options.access, context, start)
-    const lockMs = lockOf(start)
+    const lockMs = lockMsOf(start)
     await this.topics.ensureExistsForWorker(context, name.queue, start.existingOnly)
     const queue = await this.#options.groups.withCoordinator(context, name.groupId, this.#options.host.openToWork(name))
     const mayDeadLetter = (): boolean => this.#options.deadLetterAccess.authorize(context, name.queue)
@@ -144,17 +147,20 @@ export class QueueApi {
     return {
       hasCapacity: () => limit.mayRead(resume),
       charge: (content) => {
-        if (quotas.read.isUsed) limit.spend(recordBytes(content))
+        if (quotas.read.hasQuotas) limit.spend(recordBytes(content))
       },
     }
   }
 
-  /** Errors: INVALID_REQUEST; those of {@link QueueTopics.ensureExistsForWorker} and {@link QueueHost.open}. */
+  /**
+   * Long-polls for jobs.
+   * Errors: INVALID_REQUEST; any error from {@link QueueTopics.ensureExistsForWorker} and {@link QueueHost.open}.
+   */
   async take(context: RequestContext, start: WorkStart, count: number, waitMs: number): Promise<TakenJobs> {
     const name = authorizeQueue(this.#options.access, context, start)
     checkTake(count, waitMs)
     const { deadLetterAccess, quotas } = this.#options
-    const lockMs = lockOf(start)
+    const lockMs = lockMsOf(start)
     const { warnings } = await this.topics.ensureExistsForWorker(context, name.queue, start.existingOnly)
     const take = (bytesMax: number): Promise<readonly Delivery[]> => {
       const mayDeadLetter = deadLetterAccess.allows(context, name.queue)
@@ -164,7 +170,7 @@ export class QueueApi {
     return { deliveries: await quotas.meterRead(context, take, sizeOf), warnings }
   }
 
-  /** Returns null, LOCK_LOST or INVALID_REQUEST for each result. */
+  /** Applies a worker's job results. Returns for each result null (success), LOCK_LOST or INVALID_REQUEST. */
   async settle(
     context: RequestContext,
     queue: string,
@@ -206,10 +212,13 @@ export class QueueApi {
     return ready + taken + delayed
   }
 
-  /** @param count 0 = 10. */
+  /** Returns the first unfinished jobs without taking them. A `count` of 0 selects the default of 10. */
   async peek(context: RequestContext, queue: string, group: string, count: number): Promise<readonly Delivery[]> {
     checkTake(count, 0)
-    const request = { ...authorizeQueue(this.#options.access, context, { queue, group }), count: count || PEEK_COUNT }
+    const request = {
+      ...authorizeQueue(this.#options.access, context, { queue, group }),
+      count: count || DEFAULT_PEEK_COUNT,
+    }
     const peek = async (bytesMax: number): Promise<readonly Delivery[]> =>
       firstWithin(await this.#forward(PEEK_JOBS, request), bytesMax, ({ content }) => content)
     return await this.#options.quotas.meterRead(context, peek, sizeOf)
@@ -251,7 +260,7 @@ function sizeOf(deliveries: readonly Delivery[]): number {
   return totalRecordBytes(deliveries.map(({ content }) => content))
 }
 
-function lockOf({ lockMs }: WorkStart): number {
+function lockMsOf({ lockMs }: WorkStart): number {
   if (lockMs === 0) return LOCK_MS.default
   if (lockMs >= LOCK_MS.min && lockMs <= LOCK_MS.max) return lockMs
   throw invalidField(

@@ -46,8 +46,8 @@ export class QueueBacklogs {
   readonly #reads = new CoalescedTask(async () => {
     const started = this.#startedGroups()
     const partitions = new Set(this.#options.coordinator.activePartitions())
-    const awaited = await this.#unstartedGroups(started, (topic) => this.#isReportedHere(topic, partitions))
-    this.#latest = await readBacklogs(this.#options, [...started, ...awaited])
+    const unstarted = await this.#unstartedGroups(started, (topic) => this.#isReportedHere(topic, partitions))
+    this.#latest = await readBacklogs(this.#options, [...started, ...unstarted])
   })
 
   constructor(options: QueueBacklogsOptions) {
@@ -73,7 +73,7 @@ export class QueueBacklogs {
     return await readBacklogs(this.#options, await this.#unstartedGroups([], () => true))
   }
 
-  /** Empty for a consumer group. Errors: those of the coordinator. */
+  /** The backlogs of one group; empty for a consumer group. Throws any error from the coordinator. */
   async ofGroup(groupId: string): Promise<readonly DetailedBacklog[]> {
     return await readBacklogs(this.#options, this.#positions(this.#options.coordinator.activeOf(groupId), groupId))
   }
@@ -101,7 +101,10 @@ export class QueueBacklogs {
     return [...this.#options.coordinator.actives()].flatMap((active) => this.#positions(active, null))
   }
 
-  /** Prefers the state of an open queue, which is newer than its stored records and includes the taken jobs. */
+  /**
+   * The positions of one group, or of all groups if `groupId` is null. Prefers the state of an open queue, which is
+   * newer than its stored records and includes the taken jobs.
+   */
   #positions(active: ActiveCoordinator, groupId: string | null): GroupOnQueue[] {
     const { openQueues, shareMemberCount, clock } = this.#options
     const counted = new Set<string>()
@@ -133,21 +136,23 @@ export class QueueBacklogs {
       lookup ??= this.#consumedTopics()
       return (await lookup).has(name)
     }
-    const awaited: GroupOnQueue[] = []
+    const unstarted: GroupOnQueue[] = []
     for (const topic of image().topicsByName.values()) {
       const { name, configs } = topic
-      const isDead = isDeadLetterQueue(name)
-      if (isInternalTopic(name) || withOwnGroup.has(name) || !(isDead || deadLetterAccess.isQueue(name))) continue
+      const isDeadLetterTopic = isDeadLetterQueue(name)
+      if (isInternalTopic(name) || withOwnGroup.has(name) || !(isDeadLetterTopic || deadLetterAccess.isQueue(name)))
+        continue
       if (!isSelected(topic)) continue
       const source = name.slice(0, -DEAD_SUFFIX.length)
       // Ordinary consumers have dead-letter topics too, so report one only if its source is used as a queue. A topic
-      // that is not a dedicated queue may never get its own group, so report that group only until another starts.
-      const isAwaited = isDead
+      // that is not a dedicated queue may never get its own group, so report that group only until another group
+      // starts on the topic.
+      const isGroupExpected = isDeadLetterTopic
         ? deadLetterAccess.isQueue(source) || (await isConsumed(source))
         : configs.get('queue.done.jobs') === 'delete' || !(await isConsumed(name))
-      if (isAwaited) awaited.push(atStart(topic))
+      if (isGroupExpected) unstarted.push(unstartedGroupOf(topic))
     }
-    return awaited
+    return unstarted
   }
 
   /** @param partitions the partitions of the offsets topic that this broker coordinates. */
@@ -167,7 +172,7 @@ export class QueueBacklogs {
   }
 }
 
-function atStart({ name, topicId, partitions }: TopicImage): GroupOnQueue {
+function unstartedGroupOf({ name, topicId, partitions }: TopicImage): GroupOnQueue {
   return {
     groupId: name,
     topic: { name, topicId, partitionCount: partitions.length, racks: null },

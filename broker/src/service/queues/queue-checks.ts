@@ -29,7 +29,7 @@ export function authorizeQueue(
   return { queue, groupId }
 }
 
-/** Errors: INVALID_REQUEST below the feature level. */
+/** Throws INVALID_REQUEST if the cluster's feature level does not allow queue controls. */
 export function assertQueueControls({ featureLevel }: Pick<MetadataImage, 'featureLevel'>): void {
   if (!featureGate(() => featureLevel).allows('queue-controls')) throw featureNotEnabledError('queue-controls')
 }

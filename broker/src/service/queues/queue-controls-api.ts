@@ -47,7 +47,7 @@ export class QueueControlsApi {
    * @param group empty = the group with the queue's name.
    * @returns the controls afterwards, once they are committed.
    * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_GROUP_ID,
-   * UNKNOWN_TOPIC_OR_PARTITION; INCONSISTENT_GROUP_PROTOCOL for a consumer group; those of the coordinator.
+   * UNKNOWN_TOPIC_OR_PARTITION; INCONSISTENT_GROUP_PROTOCOL for a consumer group; any error from the coordinator.
    */
   async alter(context: RequestContext, queue: string, group: string, change: ControlsChange): Promise<GroupControls> {
     const { access, lookup, queueTopics, coordinators } = this.#options

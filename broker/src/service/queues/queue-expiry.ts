@@ -27,13 +27,13 @@ export interface QueueExpiryOptions {
 
 const SWEEP_MS = 1000
 /** Queues without a length limit are checked only in every tenth sweep, because no producer waits for capacity. */
-const UNBOUNDED_INTERVAL = 10
+const UNBOUNDED_INTERVAL_SWEEPS = 10
 
 export class QueueExpiry {
   readonly #options: QueueExpiryOptions
   readonly #open: (name: QueueName) => Promise<Queue>
   readonly #stopSweeping: () => void
-  /** By group and topic. */
+  /** The checks in progress, as `GROUP/QUEUE`. */
   readonly #checking = new Set<string>()
   #sweepCount = 0
 
@@ -78,11 +78,12 @@ export class QueueExpiry {
 
   #sweep(): void {
     const { coordinator, image } = this.#options
-    const includesUnbounded = this.#sweepCount++ % UNBOUNDED_INTERVAL === 0
-    /** By topic id. */
+    const includesUnbounded = this.#sweepCount++ % UNBOUNDED_INTERVAL_SWEEPS === 0
+    /** The names of the queues to check, keyed by topic id. */
     const names = new Map<string, string>()
     for (const topic of image().topicsByName.values()) {
-      const isDue = this.#isSet(topic, 'queue.max.records') || (includesUnbounded && this.#isSet(topic, 'queue.ttl.ms'))
+      const isDue =
+        this.#hasLimit(topic, 'queue.max.records') || (includesUnbounded && this.#hasLimit(topic, 'queue.ttl.ms'))
       if (isDue) names.set(topic.topicId, topic.name)
     }
     if (names.size === 0) return
@@ -95,7 +96,7 @@ export class QueueExpiry {
     }
   }
 
-  #isSet({ configs }: TopicImage, key: string): boolean {
+  #hasLimit({ configs }: TopicImage, key: string): boolean {
     return Number(configs.get(key) ?? this.#options.topicDefaults.get(key) ?? -1) >= 0
   }
 }

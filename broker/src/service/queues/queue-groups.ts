@@ -38,15 +38,15 @@ export function queueGroupProgress(backlogs: readonly Backlog[], nowMs: number):
   for (const backlog of [...backlogs].sort(byQueue)) {
     byGroup.set(backlog.groupId, [...(byGroup.get(backlog.groupId) ?? []), backlog])
   }
-  return Array.from(byGroup, ([groupId, own]) => {
-    const known = own.flatMap(({ counts }) => counts ?? [])
+  return Array.from(byGroup, ([groupId, groupBacklogs]) => {
+    const knownCounts = groupBacklogs.flatMap(({ counts }) => counts ?? [])
     return {
       groupId,
       isForQueues: true,
-      state: stateOf(workersOf(own)),
-      memberCount: workersOf(own),
-      ...lagOf(known.length === 0 ? null : totalCounts(known), nowMs),
-      topics: own.map(({ queue, counts }) => ({ topic: queue, ...lagOf(counts, nowMs) })),
+      state: stateOf(workerCountOf(groupBacklogs)),
+      memberCount: workerCountOf(groupBacklogs),
+      ...lagOf(knownCounts.length === 0 ? null : totalCounts(knownCounts), nowMs),
+      topics: groupBacklogs.map(({ queue, counts }) => ({ topic: queue, ...lagOf(counts, nowMs) })),
       stalls: [],
       stop: null,
       emptySinceMs: null,
@@ -57,7 +57,7 @@ export function queueGroupProgress(backlogs: readonly Backlog[], nowMs: number):
 /** @param backlogs the backlogs of one group. */
 export function queueGroupDetails(groupId: string, backlogs: readonly DetailedBacklog[], nowMs: number): GroupDetails {
   const sorted = [...backlogs].sort(byQueue)
-  const workerCount = workersOf(sorted)
+  const workerCount = workerCountOf(sorted)
   return {
     groupId,
     state: stateOf(workerCount),
@@ -106,7 +106,7 @@ function lagOf(counts: JobCounts | null, nowMs: number): Pick<TopicLag, 'lagReco
   return { lagRecords: unfinishedCount(counts), lagMs: oldestAgeMs(counts, nowMs) }
 }
 
-function workersOf(backlogs: readonly Backlog[]): number {
+function workerCountOf(backlogs: readonly Backlog[]): number {
   return backlogs.reduce((sum, { workerCount }) => sum + workerCount, 0)
 }
 

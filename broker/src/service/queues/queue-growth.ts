@@ -25,7 +25,7 @@ export class QueueGrowth {
     this.#partitionCount = queue.dispatch.ledgers.length
   }
 
-  /** Whether a partition has no ledger yet. No job is delivered until each has one. */
+  /** Whether a new partition's ledger is still being loaded. No job is delivered until all ledgers are loaded. */
   get isPending(): boolean {
     return this.#queue.dispatch.ledgers.length < this.#partitionCount
   }

@@ -62,7 +62,7 @@ interface HostedQueue {
   readonly queue: Promise<Queue>
   readonly topic: QueueTopic
   /** The topic metadata from which the queue's rules were derived. */
-  followed: TopicImage
+  topicImage: TopicImage
   readonly groupId: string
   /** The group's `share.delivery.count.limit` from which the rules were derived. */
   deliveryLimit: number | null
@@ -75,9 +75,9 @@ interface HostedQueue {
 
 const IDLE_MS = 60_000
 const SWEEP_MS = 10_000
-const DELETION_MS = 10_000
+const DELETION_INTERVAL_MS = 10_000
 /** The deletion interval for a bounded queue, whose producers may be waiting for capacity. */
-const BOUNDED_DELETION_MS = 100
+const BOUNDED_DELETION_INTERVAL_MS = 100
 /**
  * A bounded queue deletes finished jobs once they reach this fraction of a partition's job limit. Deletions are batched
  * because each one adds an entry to the log.
@@ -88,7 +88,7 @@ const BACKOFF = { backoffMs: 1000, backoffMaxMs: 60_000 }
 export class QueueHost {
   readonly takes: PendingTakes
   readonly #options: QueueHostOptions
-  /** By group and topic id. */
+  /** Keyed by group and topic id. */
   readonly #hosted = new Map<string, HostedQueue>()
   readonly #expiry: QueueExpiry
   readonly #stopSweeping: () => void
@@ -98,7 +98,7 @@ export class QueueHost {
     this.#options = options
     const stops = [
       clock.every(SWEEP_MS, () => void this.#closeIdle()),
-      clock.every(BOUNDED_DELETION_MS, () => void this.#deleteDone()),
+      clock.every(BOUNDED_DELETION_INTERVAL_MS, () => void this.#deleteFinishedJobs()),
     ]
     this.#stopSweeping = () => {
       for (const stop of stops) stop()
@@ -125,11 +125,14 @@ export class QueueHost {
     })
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; NOT_COORDINATOR and others of the coordinator; those of {@link Queue.open}. */
+  /**
+   * Returns the group's queue, opening it if necessary.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION; coordinator errors such as NOT_COORDINATOR; any error from {@link Queue.open}.
+   */
   async open({ queue: name, groupId }: QueueName): Promise<Queue> {
     const { coordinator, lookup, deadLetters, jobResponses, read, warn, clock } = this.#options
-    const followed = await lookup.topic(name)
-    const { topicId, partitions, configs } = followed
+    const topicImage = await lookup.topic(name)
+    const { topicId, partitions, configs } = topicImage
     const active = coordinator.activeOf(groupId)
     const key = `${groupId}/${topicId}`
     const hosted = this.#hosted.get(key)
@@ -167,7 +170,7 @@ export class QueueHost {
       active,
       queue,
       topic,
-      followed,
+      topicImage,
       groupId,
       deliveryLimit,
       isolation,
@@ -180,7 +183,10 @@ export class QueueHost {
     return await queue
   }
 
-  /** Logs only one warning each time the queue is opened, because every record of a topic may fail. */
+  /**
+   * Returns the handler for failed jobs that are dropped without a dead letter. It logs only one warning each time the
+   * queue is opened, because every record of a topic may fail.
+   */
   #discardReporter({ queue, groupId }: QueueName): (job: DeadJob) => void {
     const { jobResponses, warn } = this.#options
     let hasWarned = false
@@ -206,7 +212,8 @@ export class QueueHost {
   }
 
   /**
-   * Errors: as for {@link open}; INVALID_REQUEST below the feature level.
+   * Opens a queue and starts the group on it.
+   * Errors: as for {@link open}; INVALID_REQUEST if the cluster's feature level is too low.
    * @param start see {@link Queue.begin}.
    */
   async openToWork(name: QueueName, start?: GroupStart): Promise<Queue> {
@@ -215,13 +222,13 @@ export class QueueHost {
     return queue
   }
 
-  /** Closes a queue, so that it resumes from the state in the group's log. */
+  /** Closes a queue, so that the next request reopens it from the state in the group's log. */
   async reopen({ queue: name, groupId }: QueueName): Promise<void> {
     const { topicId } = await this.#options.lookup.topic(name)
     await this.discard(groupId, topicId)
   }
 
-  /** As {@link reopen}. Requests that follow the call get a new Queue, even before it resolves. */
+  /** As {@link reopen}. Later requests get a new Queue, even before the returned promise resolves. */
   async discard(groupId: string, topicId: string): Promise<void> {
     const hosted = this.#hosted.get(`${groupId}/${topicId}`)
     this.#hosted.delete(`${groupId}/${topicId}`)
@@ -273,17 +280,17 @@ export class QueueHost {
     }
   }
 
-  #isOutdated({ followed, active, groupId, deliveryLimit, isolation }: HostedQueue): boolean {
+  #isOutdated({ topicImage, active, groupId, deliveryLimit, isolation }: HostedQueue): boolean {
     const config = groupConfigOf(active, groupId)
     if (config.deliveryCountLimit !== deliveryLimit || config.isolation !== isolation) return true
-    return (this.#options.image().topicsById.get(followed.topicId) ?? followed) !== followed
+    return (this.#options.image().topicsById.get(topicImage.topicId) ?? topicImage) !== topicImage
   }
 
   /** Applies the current configuration of the topic and the group, which may close the queue. */
   #applyConfig(hosted: HostedQueue, queue: Queue): TopicConfig {
     const { image, topicDefaults } = this.#options
-    hosted.followed = image().topicsById.get(hosted.topic.topicId) ?? hosted.followed
-    const { name, configs, partitions } = hosted.followed
+    hosted.topicImage = image().topicsById.get(hosted.topic.topicId) ?? hosted.topicImage
+    const { name, configs, partitions } = hosted.topicImage
     const config = resolveTopicConfig(configs, topicDefaults)
     const { deliveryCountLimit, isolation } = groupConfigOf(hosted.active, hosted.groupId)
     if (isolation !== hosted.isolation) {
@@ -305,15 +312,15 @@ export class QueueHost {
     }
   }
 
-  async #deleteDone(): Promise<void> {
+  async #deleteFinishedJobs(): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs()
     const due = [...this.#hosted.values()].filter((hosted) => {
       return hosted.nextDeletionMs <= nowMs || (Number.isFinite(hosted.nextDeletionMs) && this.#isOutdated(hosted))
     })
-    await Promise.all(due.map((hosted) => this.#deleteDoneOf(hosted, nowMs)))
+    await Promise.all(due.map((hosted) => this.#deleteFinishedJobsOf(hosted, nowMs)))
   }
 
-  async #deleteDoneOf(hosted: HostedQueue, nowMs: number): Promise<void> {
+  async #deleteFinishedJobsOf(hosted: HostedQueue, nowMs: number): Promise<void> {
     const { doneJobs, warn } = this.#options
     hosted.nextDeletionMs = Number.POSITIVE_INFINITY
     let isBounded = false
@@ -322,16 +329,18 @@ export class QueueHost {
       const { queueDoneJobs, recordCountMax } = this.#applyConfig(hosted, queue)
       isBounded = queueDoneJobs === 'delete' && recordCountMax >= 0
       const countMin = isBounded ? Math.max(1, recordCountMax * BOUNDED_DELETION_FRACTION) : 1
-      const deletedEnds = hosted.followed.partitions.map(({ partition }) => hosted.deletedEnds[partition] ?? 0)
-      const hasDone = queue.firstOpenOffsets().some((offset, partition) => offset - deletedEnds[partition]! >= countMin)
-      if (queueDoneJobs === 'delete' && hasDone && !queue.isClosed) {
+      const deletedEnds = hosted.topicImage.partitions.map(({ partition }) => hosted.deletedEnds[partition] ?? 0)
+      const hasFinishedJobs = queue
+        .firstOpenOffsets()
+        .some((offset, partition) => offset - deletedEnds[partition]! >= countMin)
+      if (queueDoneJobs === 'delete' && hasFinishedJobs && !queue.isClosed) {
         hosted.deletedEnds = await doneJobs.delete({ ...hosted.topic, partitionCount: deletedEnds.length }, deletedEnds)
       }
     } catch (error) {
       // The deletion is retried soon.
       if (!isStratalogError(error)) warn(error, 'finished jobs could not be deleted')
     }
-    hosted.nextDeletionMs = nowMs + (isBounded ? BOUNDED_DELETION_MS : DELETION_MS)
+    hosted.nextDeletionMs = nowMs + (isBounded ? BOUNDED_DELETION_INTERVAL_MS : DELETION_INTERVAL_MS)
   }
 }
 
@@ -355,8 +364,8 @@ function rulesOf(
   { queueAttemptsMax, queueTtlMs, queueOrder, queuePriorities }: QueueConfig,
   deliveryLimit: number | null,
 ): QueueRules {
-  const [isDead, isByKey] = [isDeadLetterQueue(name), queueOrder === 'key']
-  const ttlMs = isDead || queueTtlMs < 0 ? Number.POSITIVE_INFINITY : queueTtlMs
-  const attemptsMax = isDead ? Number.POSITIVE_INFINITY : (deliveryLimit ?? queueAttemptsMax)
+  const [isDeadLetterTopic, isByKey] = [isDeadLetterQueue(name), queueOrder === 'key']
+  const ttlMs = isDeadLetterTopic || queueTtlMs < 0 ? Number.POSITIVE_INFINITY : queueTtlMs
+  const attemptsMax = isDeadLetterTopic ? Number.POSITIVE_INFINITY : (deliveryLimit ?? queueAttemptsMax)
   return { ...BACKOFF, attemptsMax, ttlMs, isByKey, hasPriorities: queuePriorities === 'yes' }
 }

@@ -41,16 +41,16 @@ export interface ListedQueue {
   readonly partitionCount: number
   readonly byKey: boolean
   readonly priorities: boolean
-  /** Delayed jobs and schedules; null = unknown. */
+  /** The number of delayed jobs and schedules; null = unknown. */
   readonly scheduled: number | null
   /** The number of dead letters; null if unknown, or if there is no dead-letter topic. */
   readonly dead: number | null
-  /** By name. */
+  /** Sorted by group id. */
   readonly groups: readonly ListedGroup[]
 }
 
 export interface ListedQueues {
-  /** By name. */
+  /** Sorted by name. */
   readonly queues: readonly ListedQueue[]
   /** Errors that may have left groups out of the list. */
   readonly errors: readonly StratalogError[]
@@ -95,7 +95,7 @@ export class QueueList {
         priorities: queuePriorities === 'yes',
         scheduled: scheduled === null ? 0 : (scheduled.get(name) ?? null),
         dead: this.#deadCount(context, name, byQueue.get(name + DEAD_SUFFIX) ?? []),
-        groups: this.#visible(context, groups),
+        groups: this.#visibleGroups(context, groups),
       }
     })
     return { queues, errors: survey.errors }
@@ -125,7 +125,7 @@ export class QueueList {
     return counts
   }
 
-  /** Requires the same permissions as DescribeQueue. */
+  /** The number of dead letters; null if it is unknown or the caller lacks the permissions for DescribeQueue. */
   #deadCount(context: RequestContext, queue: string, backlogs: readonly Backlog[]): number | null {
     const { access, deadLetterAccess } = this.#options
     const name = queue + DEAD_SUFFIX
@@ -135,7 +135,7 @@ export class QueueList {
   }
 
   /** Returns the groups that the caller may describe. As for ListGroups, Describe on the cluster shows all groups. */
-  #visible(context: RequestContext, groups: readonly ListedGroup[]): readonly ListedGroup[] {
+  #visibleGroups(context: RequestContext, groups: readonly ListedGroup[]): readonly ListedGroup[] {
     const { access } = this.#options
     const seesAll = access.allows(context, 'describe', 'cluster', CLUSTER)
     return groups

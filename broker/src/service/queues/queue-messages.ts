@@ -40,7 +40,7 @@ export interface SettleRequest extends QueueName, WorkerPermissions {
 export interface TakeRequest extends QueueName, WorkerPermissions {
   /** No more jobs are added once a response reaches this size; Infinity = no limit. */
   readonly bytesMax: number
-  /** See take-cancellation.ts. */
+  /** Identifies the request so that it can be cancelled; see take-cancellation.ts. */
   readonly takeId?: string
   readonly lockMs: number
   readonly count: number
@@ -51,7 +51,7 @@ export interface QueueState extends QueueStats {
   readonly controls: GroupControls
 }
 
-type Settled = readonly (StratalogError | null)[]
+type ResultErrors = readonly (StratalogError | null)[]
 
 const TIMEOUT_MS = 10_000
 const RETRY_DELAY_MS_MAX = 24 * 3_600_000
@@ -109,8 +109,9 @@ function outcomeOf(message: stratalog.v1.JobResult.$Properties): Outcome {
     return { kind: 'stage', transaction: { producerId: producerId ?? 0, producerEpoch: producerEpoch ?? 0 } }
   }
   if (progress !== null && progress !== undefined) return progressOutcome(progress)
-  const thrown = error && { error: jobErrorOf(error) }
-  if (fail !== null && fail !== undefined) return { kind: 'fail', reason: fail.slice(0, REASON_LENGTH_MAX), ...thrown }
+  const errorField = error && { error: jobErrorOf(error) }
+  if (fail !== null && fail !== undefined)
+    return { kind: 'fail', reason: fail.slice(0, REASON_LENGTH_MAX), ...errorField }
   if (!retry)
     throw invalidField(
       'results',
@@ -120,7 +121,7 @@ function outcomeOf(message: stratalog.v1.JobResult.$Properties): Outcome {
   if (delayMs !== null && delayMs > RETRY_DELAY_MS_MAX) {
     throw invalidField('delay_ms', `delay_ms is ${delayMs}; at most ${RETRY_DELAY_MS_MAX} (24 h) is allowed`)
   }
-  return { kind: 'retry', delayMs, ...thrown }
+  return { kind: 'retry', delayMs, ...errorField }
 }
 
 /** Truncates each field to its limit. */
@@ -171,7 +172,7 @@ function resultMessage({ delivery, outcome }: JobResult): stratalog.v1.JobResult
   }
 }
 
-export function refusalMessages(errors: Settled): stratalog.v1.JobRefusal.$Properties[] {
+export function refusalMessages(errors: ResultErrors): stratalog.v1.JobRefusal.$Properties[] {
   return errors.flatMap((error, index) => (error === null ? [] : [{ index, error: toErrorDetail(error) }]))
 }
 
@@ -184,12 +185,12 @@ export function statsMessage({ controls, ...stats }: QueueState): stratalog.v1.D
   }
 }
 
-const JOBS: BodyCodec<readonly Delivery[]> = {
+const JOBS_CODEC: BodyCodec<readonly Delivery[]> = {
   encode: (jobs) => bytesOf(v1.TakeJobsResponse.encode({ jobs: jobs.map(jobMessage) })),
   decode: (bytes) => v1.TakeJobsResponse.decode(bytes).jobs.map(deliveryOfJob),
 }
 
-const NAME: BodyCodec<QueueName> = {
+const QUEUE_NAME_CODEC: BodyCodec<QueueName> = {
   encode: ({ queue, groupId }) => bytesOf(v1.DescribeQueueRequest.encode({ queue, group: groupId })),
   decode: (bytes) => {
     const { queue, group } = v1.DescribeQueueRequest.decode(bytes)
@@ -197,7 +198,7 @@ const NAME: BodyCodec<QueueName> = {
   },
 }
 
-/** The response may take the request's wait time in addition to the timeout. */
+/** Long-polls for jobs. The sender must add the request's `waitMs` to the timeout. */
 export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
   kind: 'take-jobs',
   timeoutMs: TIMEOUT_MS,
@@ -227,10 +228,10 @@ export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
       }
     },
   },
-  response: JOBS,
+  response: JOBS_CODEC,
 }
 
-export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
+export const SETTLE_JOBS: PeerRequestType<SettleRequest, ResultErrors> = {
   kind: 'settle-jobs',
   timeoutMs: TIMEOUT_MS,
   request: {
@@ -267,7 +268,7 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
 export const DESCRIBE_QUEUE: PeerRequestType<QueueName, QueueState> = {
   kind: 'describe-queue',
   timeoutMs: TIMEOUT_MS,
-  request: NAME,
+  request: QUEUE_NAME_CODEC,
   response: {
     encode: (stats) => bytesOf(v1.DescribeQueueResponse.encode(statsMessage(stats))),
     decode: (bytes) => {
@@ -298,20 +299,20 @@ export const PEEK_JOBS: PeerRequestType<QueueName & { readonly count: number }, 
       return { queue, groupId: group, count }
     },
   },
-  response: JOBS,
+  response: JOBS_CODEC,
 }
 
 export const PURGE_QUEUE: PeerRequestType<QueueName, null> = {
   kind: 'purge-queue',
   timeoutMs: TIMEOUT_MS,
-  request: NAME,
+  request: QUEUE_NAME_CODEC,
   response: EMPTY_BODY,
 }
 
 export const COUNT_DELAYED_JOBS: PeerRequestType<QueueName, number> = {
   kind: 'count-delayed-jobs',
   timeoutMs: TIMEOUT_MS,
-  request: NAME,
+  request: QUEUE_NAME_CODEC,
   response: jsonBody(v.number()),
 }
 
@@ -322,6 +323,7 @@ export const QUEUE_STARTS: PeerRequestType<
     readonly groups: readonly (readonly (number | null)[])[]
     /** Whether the queue's own group is among them. */
     readonly hasOwn: boolean
+    /** False while the broker is still loading a partition of the offsets topic, so that groups may be missing. */
     readonly isComplete: boolean
     /** The partitions of the offsets topic that `groups` covers. Releases before 0.3.0 do not report them. */
     readonly partitions?: readonly number[] | undefined

@@ -12,7 +12,7 @@ export interface QueueOptions
   readonly groupId: string
   readonly active: ActiveCoordinator
   readonly rules: QueueRules
-  /** Default: none. */
+  /** The group's pause state, rate limit and bindings. Default: none. */
   readonly controls?: GroupControls
   readonly read: ReadRecords
   /** Whether the topic is a configured queue, whose jobs expire without a worker's authorization. Default: false. */

@@ -8,7 +8,7 @@ export class QueueSaves {
   readonly #write: () => Promise<void>
   readonly #onSaved: () => void
   readonly #runs = new CoalescedTask(() => this.#save(), IN_FLIGHT_MAX)
-  #last: Promise<void> = Promise.resolve()
+  #lastSave: Promise<void> = Promise.resolve()
 
   /**
    * @param write writes all changes since its last call. Once a write fails, all later ones fail too.
@@ -23,16 +23,16 @@ export class QueueSaves {
     return this.#runs.isRunning
   }
 
-  /** Resolves when all changes made before the call are in the log. Errors: those of `write`. */
+  /** Resolves when all changes made before the call are in the log. Rejects if `write` fails. */
   run(): Promise<void> {
     return this.#runs.run()
   }
 
   async #save(): Promise<void> {
-    const before = this.#last
-    const ended = this.#write().then(() => before)
-    this.#last = ended
-    await ended
+    const previousSave = this.#lastSave
+    const currentSave = this.#write().then(() => previousSave)
+    this.#lastSave = currentSave
+    await currentSave
     this.#onSaved()
   }
 }

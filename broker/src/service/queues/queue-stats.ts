@@ -9,6 +9,7 @@ export interface QueueSnapshot {
   readonly outcomes: OutcomeCounts
 }
 
+/** `ready`, `taken` and `delayed` are the numbers of jobs in each state. */
 export interface QueueStats {
   readonly ready: number
   readonly taken: number
@@ -26,7 +27,7 @@ export interface QueueStats {
 export interface PollRequest {
   readonly count: number
   readonly waitMs: number
-  /** Null = any. */
+  /** The partitions to take jobs from; null = any. */
   readonly partitions?: ReadonlySet<number> | null
 }
 

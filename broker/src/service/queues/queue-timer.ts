@@ -19,25 +19,28 @@ export class QueueTimer {
   readonly #time: MonotonicTime
   readonly #dispatch: Pick<JobDispatch, 'postponeLocks' | 'nextDeadlineMs'>
   readonly #onDue: () => void
-  readonly #stops: readonly ((() => void) | undefined)[]
+  readonly #unsubscribes: readonly ((() => void) | undefined)[]
   #cancelTimer: (() => void) | null = null
   #timerAtMs = Number.POSITIVE_INFINITY
-  #awakeMs: number
+  #lastActiveMs: number
 
   constructor(clock: Clock, dispatch: Pick<JobDispatch, 'postponeLocks' | 'nextDeadlineMs'>, onDue: () => void) {
     this.#clock = clock
     this.#time = new MonotonicTime(clock)
     this.#dispatch = dispatch
     this.#onDue = onDue
-    this.#awakeMs = this.#time.nowMs()
-    this.#stops = [clock.every(TICK_MS, () => this.nowMs()), clock.onTimePassed?.((ms) => this.#onTimePassed(ms))]
+    this.#lastActiveMs = this.#time.nowMs()
+    this.#unsubscribes = [
+      clock.every(TICK_MS, () => this.nowMs()),
+      clock.onTimePassed?.((ms) => this.#onTimePassed(ms)),
+    ]
   }
 
-  /** ms since 1970; never decreases. Postpones the locks first if the broker has stalled. */
+  /** The time in ms since 1970, which never decreases. If the broker has stalled, first extends the job locks. */
   nowMs(): number {
     const nowMs = this.#time.nowMs()
-    const lateMs = nowMs - this.#awakeMs - TICK_MS
-    this.#awakeMs = nowMs
+    const lateMs = nowMs - this.#lastActiveMs - TICK_MS
+    this.#lastActiveMs = nowMs
     if (lateMs >= STALL_MS) this.#dispatch.postponeLocks(lateMs + TICK_MS, nowMs + GRACE_MS)
     return nowMs
   }
@@ -54,7 +57,7 @@ export class QueueTimer {
 
   close(): void {
     this.#cancelTimer?.()
-    for (const stop of this.#stops) stop?.()
+    for (const stop of this.#unsubscribes) stop?.()
   }
 
   #fire(): void {
@@ -65,7 +68,7 @@ export class QueueTimer {
 
   #onTimePassed(ms: number): void {
     this.#time.advance(ms)
-    this.#awakeMs += ms
+    this.#lastActiveMs += ms
     this.#dispatch.postponeLocks(ms, Number.POSITIVE_INFINITY)
     this.#cancelTimer?.()
     this.#fire()

@@ -45,7 +45,7 @@ export class QueueTopics {
     this.#adoption = new QueueAdoption(options)
   }
 
-  /** Errors: INVALID_REQUEST; TOPIC_AUTHORIZATION_FAILED; those of {@link TopicApi.create}. */
+  /** Errors: INVALID_REQUEST; TOPIC_AUTHORIZATION_FAILED; any error from {@link TopicApi.create}. */
   async create(context: RequestContext, request: CreateQueue): Promise<EnsuredQueue> {
     const topic = await this.find(request.queue)
     if (topic === null) return await this.#create(context, request)
@@ -63,7 +63,7 @@ export class QueueTopics {
 
   /**
    * Ensures that the queue exists, for an authorized worker, which may start before the first job.
-   * Errors: UNKNOWN_TOPIC_OR_PARTITION if the queue does not exist and the worker may not create it; those of
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION if the queue does not exist and the worker may not create it; any error from
    * {@link TopicApi.create}.
    */
   async ensureExistsForWorker(context: RequestContext, queue: string, existingOnly = false): Promise<EnsuredQueue> {
@@ -106,7 +106,7 @@ export class QueueTopics {
     // Create the dead-letter topic first, so that a failed job always has a destination.
     if (!isDeadLetterQueue(queue)) await this.#createTopic(context, request, queue + DEAD_SUFFIX, 1, DEAD_CONFIGS)
     const configs = {
-      ...(isDeadLetterQueue(queue) ? DEAD_CONFIGS : this.#configs()),
+      ...(isDeadLetterQueue(queue) ? DEAD_CONFIGS : this.#newQueueConfigs()),
       ...(byKey && { 'queue.order': 'key' }),
       ...(priorities && { 'queue.priorities': 'yes' }),
     }
@@ -152,7 +152,7 @@ export class QueueTopics {
   }
 
   /** The settings of a new queue, which keep jobs until they are finished regardless of the brokers' topic defaults. */
-  #configs(): Readonly<Record<string, string>> {
+  #newQueueConfigs(): Readonly<Record<string, string>> {
     const { topicDefaults, image } = this.#options
     const defaults = resolveTopicConfig(new Map(), topicDefaults)
     const canKeepJobs = featureGate(() => image().featureLevel).allows('unfinished-jobs')

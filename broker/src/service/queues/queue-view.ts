@@ -18,7 +18,7 @@ export interface QueueViewOptions {
 }
 
 interface OpenCount extends Record<JobState, number> {
-  /** Null if there is no open job. */
+  /** The offset of the first open (dispatched but unfinished) job; null if there is none. */
   firstOffset: number | null
 }
 
@@ -42,7 +42,7 @@ export class QueueView {
     this.#backlog.invalidate()
   }
 
-  /** By partition. */
+  /** The group's progress, indexed by partition. */
   async progress(): Promise<readonly PartitionProgress[]> {
     return (await this.#count()).map(({ open, fresh, endOffset }, partition) => {
       const { isNew, firstOpenOffset } = this.#options.dispatch.ledgers[partition]!
@@ -59,12 +59,12 @@ export class QueueView {
     const counts = await this.#count()
     const sum = (of: (count: PartitionCount) => number): number => counts.reduce((total, each) => total + of(each), 0)
     const times = await Promise.all(counts.map((count, partition) => this.#firstAtMs(partition, count)))
-    const known = times.filter((atMs) => atMs !== null)
+    const knownTimes = times.filter((atMs) => atMs !== null)
     return {
       ready: sum(({ open, fresh }) => open.ready + fresh.count),
       taken: sum(({ open }) => open.taken),
       delayed: sum(({ open }) => open.delayed),
-      oldestAtMs: known.length === 0 ? null : Math.min(...known),
+      oldestAtMs: knownTimes.length === 0 ? null : Math.min(...knownTimes),
       waitingWorkers: this.#options.dispatch.waitingCount,
       partitions: counts.map(({ open, fresh, endOffset }, partition) => {
         return { partition, firstOpenOffset: open.firstOffset ?? fresh.firstOffset, endOffset }

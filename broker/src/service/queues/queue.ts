@@ -69,7 +69,7 @@ export class Queue {
   readonly #growth: QueueGrowth
   readonly #stored: StoredQueue
   readonly #waits: WaitingQueue
-  #isBatching = false
+  #isDispatchDeferred = false
   /** False until {@link begin}, so that inspecting a queue writes nothing. */
   #hasBegun = false
   /** Whether delivery is waiting for a majority to confirm this coordinator. */
@@ -131,14 +131,14 @@ export class Queue {
     active.onEnd(close)
   }
 
-  /** Errors: INCONSISTENT_GROUP_PROTOCOL for a consumer group; those of the coordinator. */
+  /** Errors: INCONSISTENT_GROUP_PROTOCOL for a consumer group; any error from the coordinator. */
   static async open(options: QueueOptions): Promise<Queue> {
     return new Queue(options, await loadLedgers(options, options.topic.partitionCount))
   }
 
   /**
-   * Must be called before any worker uses the queue. Makes the group a queue group. Errors: as for {@link settle}, and
-   * those of partitions whose end offset is unavailable.
+   * Starts the group on the queue, which makes it a queue group. Must be called before any worker uses the queue.
+   * Errors: as for {@link settle}; the error of any partition whose end offset is unavailable.
    * @param start the initial position, if the group has not started on the topic.
    */
   async begin(start: GroupStart = 'earliest'): Promise<void> {
@@ -164,7 +164,7 @@ export class Queue {
     return this.#closing.signal.aborted
   }
 
-  /** The time since a worker was last connected, a job taken, or a delivery counted by the rate limit. */
+  /** The time since the queue last had a connected worker, a taken job, or a delivery that its rate limit counts. */
   get idleMs(): number {
     const dispatch = this.#dispatch
     const nowMs = this.#options.clock.monotonicMs()
@@ -187,8 +187,8 @@ export class Queue {
   }
 
   /** See {@link JobDispatch.grantCredit}. */
-  want(worker: Worker, count: number, aheadCount = 0): void {
-    this.#dispatch.grantCredit(worker, count, aheadCount)
+  grantCredit(worker: Worker, count: number, prefetchCount = 0): void {
+    this.#dispatch.grantCredit(worker, count, prefetchCount)
     this.#run()
   }
 
@@ -228,7 +228,7 @@ export class Queue {
 
   /**
    * As {@link take}, with a callback.
-   * @param respond called once; synchronously if jobs are available.
+   * @param respond called exactly once, and synchronously if jobs are available.
    * @returns a function that ends the wait.
    */
   request(worker: Worker, wanted: PollRequest, respond: (deliveries: readonly Delivery[]) => void): () => void {
@@ -237,11 +237,11 @@ export class Queue {
 
   /** Runs several calls of a worker and dispatches jobs only once, afterwards. */
   withDeferredDispatch(calls: () => void): void {
-    this.#isBatching = true
+    this.#isDispatchDeferred = true
     try {
       calls()
     } finally {
-      this.#isBatching = false
+      this.#isDispatchDeferred = false
       this.#run()
     }
   }
@@ -254,7 +254,7 @@ export class Queue {
    * Applies job results and resolves when they are committed. Returns for each result null, LOCK_LOST or
    * INVALID_REQUEST; for transactional results also CONCURRENT_TRANSACTIONS, PRODUCER_FENCED or OVERLOADED. Rejects if
    * the queue closes.
-   * @param mayDeadLetter see {@link JobDispatch.settle}.
+   * @param mayDeadLetter see {@link JobDispatch.applyResult}.
    */
   async settle(
     results: readonly JobResult[],
@@ -262,9 +262,9 @@ export class Queue {
   ): Promise<readonly (StratalogError | null)[]> {
     const nowMs = this.#timer.nowMs()
     const errors = results.map(
-      (result) => this.#stagingErrorOf(result) ?? this.#dispatch.settle(result, nowMs, mayDeadLetter),
+      (result) => this.#stagingErrorOf(result) ?? this.#dispatch.applyResult(result, nowMs, mayDeadLetter),
     )
-    await this.#saved()
+    await this.#dispatchAndSave()
     return errors
   }
 
@@ -276,11 +276,11 @@ export class Queue {
   /** See {@link JobDispatch.endStaged}. Resolves when the outcome of the jobs is committed. */
   async endStaged(producerId: number, raisedEpoch: number, outcome: 'commit' | 'abort'): Promise<void> {
     this.#dispatch.endStaged(producerId, raisedEpoch, outcome)
-    await this.#saved()
+    await this.#dispatchAndSave()
   }
 
   /** Dispatches jobs, and resolves when all changes are in the log. */
-  async #saved(): Promise<void> {
+  async #dispatchAndSave(): Promise<void> {
     // A repeated result changes nothing, but the save of the original may still be in flight.
     const isUnsaved = this.#saves.isRunning || this.#dispatch.hasChanges
     const saved = isUnsaved ? this.#saves.run() : null
@@ -293,7 +293,7 @@ export class Queue {
    * continue.
    */
   whenDeadLettered(): Promise<void> {
-    return this.#deadLetterWriter.settled(DEAD_LETTER_WAIT_MS)
+    return this.#deadLetterWriter.whenFinished(DEAD_LETTER_WAIT_MS)
   }
 
   /** The queue's current positions and counters, from which backlogs are computed. Does no I/O. */
@@ -322,7 +322,7 @@ export class Queue {
     return await this.#view.describe()
   }
 
-  /** The first unfinished jobs of each partition in turn. */
+  /** The first unfinished jobs of each partition, interleaved. */
   async peek(count: number): Promise<readonly Delivery[]> {
     await this.#growth.done
     return await this.#listing.peek(count)
@@ -333,7 +333,7 @@ export class Queue {
     return this.#listing.hasExpired()
   }
 
-  /** Changes nothing. Errors: those of partitions that cannot be read. */
+  /** Returns one page of unfinished jobs. Read-only. Throws if a partition cannot be read. */
   async listJobs(query: JobQuery): Promise<JobPage> {
     await this.#growth.done
     return await this.#listing.list(query)
@@ -347,7 +347,7 @@ export class Queue {
 
   /**
    * Finishes a job for this group without a dead letter. Call {@link begin} first.
-   * @returns false for a job that is finished or unknown. Errors: those of {@link findJob} and {@link settle}.
+   * @returns false for a job that is finished or unknown. Errors: as for {@link findJob} and {@link settle}.
    */
   async removeJob(id: string): Promise<boolean> {
     const found = await this.findJob(id)
@@ -361,7 +361,7 @@ export class Queue {
   async removeJobs(jobs: readonly JobPosition[]): Promise<number> {
     const { length } = jobs.filter((job) => this.#dispatch.removeJob(job))
     if (length > 0) this.#view.invalidate()
-    await this.#saved()
+    await this.#dispatchAndSave()
     return length
   }
 
@@ -384,14 +384,17 @@ export class Queue {
    * Applies the topic's configuration. Workers keep their jobs. A change of the ordering rules closes the queue.
    */
   applyConfig(rules: QueueRules, partitionCount: number): void {
-    const former = this.#dispatch.policy.rules
-    if (rules.isByKey !== former.isByKey || (rules.isByKey && rules.hasPriorities !== former.hasPriorities)) {
+    const previousRules = this.#dispatch.policy.rules
+    if (
+      rules.isByKey !== previousRules.isByKey ||
+      (rules.isByKey && rules.hasPriorities !== previousRules.hasPriorities)
+    ) {
       this.close(new StratalogError('NOT_COORDINATOR', 'the order of the queue has changed: retry the request'))
       return
     }
     this.#dispatch.setRules(rules)
     this.#growth.growTo(partitionCount)
-    if (rules.ttlMs === former.ttlMs) return
+    if (rules.ttlMs === previousRules.ttlMs) return
     this.#view.invalidate()
     this.#run()
   }
@@ -406,7 +409,7 @@ export class Queue {
   }
 
   #run(): void {
-    if (this.isClosed || !this.#hasBegun || this.#isBatching || this.#growth.isPending) return
+    if (this.isClosed || !this.#hasBegun || this.#isDispatchDeferred || this.#growth.isPending) return
     this.#awaitsLease = !this.#lease.isValid()
     if (this.#awaitsLease) return
     const { dead, discarded, missing, confirmation } = this.#dispatch.run(this.#timer.nowMs())
@@ -433,6 +436,6 @@ export class Queue {
   }
 
   #onSaved(): void {
-    if (this.#dispatch.saved()) this.#run()
+    if (this.#dispatch.onSaved()) this.#run()
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Serves RedriveJobs: authorizes a redrive, and has the dead letters' coordinator execute it in rounds of bounded size.
+ * Serves RedriveJobs, which moves dead letters back to their queue. Authorizes the request, then forwards it to the
+ * coordinator of the dead-letter topic in rounds of bounded size.
  */
 import { DEAD_SUFFIX, isStratalogError } from '@stratalog/proto'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -29,7 +30,7 @@ export class RedriveApi {
   }
 
   /**
-   * @param request a count of 0 = 1,000. Ids of letters that do not exist are skipped.
+   * @param request a `count` of 0 selects the default of 1,000. Ids of letters that do not exist are skipped.
    * @returns how many letters were moved; fewer than requested if the queue became full.
    * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION,
    * QUEUE_FULL, MESSAGE_TOO_LARGE, GROUP_ID_NOT_FOUND.
@@ -62,7 +63,7 @@ export class RedriveApi {
     await quotas.admitWrite(context, () => 0)
     this.#authorize(context, round.queue)
     const progress = await sendToUpgraded(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
-    if (quotas.written.isUsed) quotas.written.spend(context, progress.bytes)
+    if (quotas.written.hasQuotas) quotas.written.spend(context, progress.bytes)
     return progress
   }
 

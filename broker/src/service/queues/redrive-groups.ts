@@ -32,8 +32,8 @@ export function serveGroupChecks(
 }
 
 /**
- * Returns the dead letters up to the first one whose group is missing. Errors: GROUP_ID_NOT_FOUND if that is the first
- * letter.
+ * Returns the dead letters that precede the first one whose group no longer exists. Throws GROUP_ID_NOT_FOUND if the
+ * group of the very first letter does not exist.
  */
 export async function withExistingGroups<Letter extends AddressedLetter>(
   coordinators: Pick<CoordinatorRequests, 'send'>,

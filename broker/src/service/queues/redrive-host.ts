@@ -55,7 +55,7 @@ export interface RedriveHostOptions extends Pick<JobReaderOptions, 'read' | 'clo
   readonly topicDefaults: TopicDefaults
 }
 
-interface Move {
+interface DeadLetterMove {
   /** `PARTITION@OFFSET` of the letter. */
   readonly id: string
   readonly letter: JobPosition
@@ -87,13 +87,13 @@ export class RedriveHost {
     options.requests.serve(REDRIVE_JOBS, (round) => this.#rounds.run(round.queue, () => this.#run(round)))
   }
 
-  /** Errors: QUEUE_FULL if no letter fits; GROUP_ID_NOT_FOUND; those of {@link JobWriter} and of the coordinator. */
+  /** Errors: QUEUE_FULL if no letter fits; GROUP_ID_NOT_FOUND; errors from {@link JobWriter} or the coordinator. */
   async #run(round: RedriveRound): Promise<RedriveProgress> {
     const { lookup, host, writer } = this.#options
     const name = { queue: round.queue + DEAD_SUFFIX, groupId: round.queue + DEAD_SUFFIX }
     const topic = await lookup.topic(round.queue)
     const { topicId } = await lookup.topic(name.queue)
-    const found: Move[] = []
+    const found: DeadLetterMove[] = []
     let bytes = 0
     let nextId: string | null = null
     for await (const { partition, offset, content } of lettersOf(await host.open(name), round)) {
@@ -116,7 +116,7 @@ export class RedriveHost {
     return { redrivenCount: moves.length, bytes: totalRecordBytes(jobs), nextId: found[moves.length]?.id ?? nextId }
   }
 
-  async #write(topic: TopicImage, moves: readonly Move[]): Promise<void> {
+  async #write(topic: TopicImage, moves: readonly DeadLetterMove[]): Promise<void> {
     const { writer } = this.#options
     const { id, job } = moves[0]!
     const jobs = moves.map((move) => move.job)
@@ -132,7 +132,7 @@ export class RedriveHost {
   }
 
   /** Returns the leading moves that fit within `queue.max.records`. Errors: QUEUE_FULL. */
-  async #movesThatFit(topic: TopicImage, moves: readonly Move[]): Promise<readonly Move[]> {
+  async #movesThatFit(topic: TopicImage, moves: readonly DeadLetterMove[]): Promise<readonly DeadLetterMove[]> {
     const { topicDefaults } = this.#options
     const { recordCountMax } = resolveTopicConfig(topic.configs, topicDefaults)
     if (recordCountMax < 0) return moves
@@ -149,10 +149,12 @@ export class RedriveHost {
     const { read, clock } = this.#options
     const topic = { name, topicId, partitionCount: partitions.length }
     const reader = new JobReader({ topic, read, clock }, new AbortController().signal)
-    const all = [...partitions.keys()]
+    const allPartitions = [...partitions.keys()]
     const ends = await reader.ends()
-    const starts = (await reader.read(all, ends, { count: 1, waitMs: 0 })).map(({ logStartOffset }) => logStartOffset)
-    const firstReads = await reader.read(all, starts, { count: READ_COUNT_MAX, waitMs: 0 })
+    const starts = (await reader.read(allPartitions, ends, { count: 1, waitMs: 0 })).map(
+      ({ logStartOffset }) => logStartOffset,
+    )
+    const firstReads = await reader.read(allPartitions, starts, { count: READ_COUNT_MAX, waitMs: 0 })
     return firstReads.map(({ jobs, nextOffset }, partition) => jobs.length + Math.max(0, ends[partition]! - nextOffset))
   }
 }

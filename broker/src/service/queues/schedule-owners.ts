@@ -24,7 +24,7 @@ export interface ScheduleOwnersOptions {
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
 }
 
-/** Quotas distinguish client ids by this many characters. */
+/** Quotas consider only this many leading characters of a client id. */
 const CLIENT_ID_LENGTH_MAX = 256
 
 export class ScheduleOwners {
@@ -42,7 +42,8 @@ export class ScheduleOwners {
   /** Adds the caller as the owner if the job is a schedule. */
   assign<Job extends RunTimes & Pick<DelayedJob, 'owner'>>(caller: AccessCaller, job: Job): Job {
     if (!isSchedule(job) || !this.areStored) return job
-    // Turning authorization on must not stop the schedules that anonymous clients created before.
+    // An empty address exempts the schedule from ACL checks, so that turning authorization on later does not stop the
+    // schedules that anonymous clients have created.
     const address = this.#options.access.isEnforced ? caller.connection.clientAddress : ''
     const clientId = caller.clientId.slice(0, CLIENT_ID_LENGTH_MAX)
     const { name: user, isStoredUser = false } = caller.principal
@@ -69,12 +70,12 @@ export class ScheduleOwners {
   }
 
   /**
-   * Counts one run.
-   * @returns the time until its owner is within the quota again, ms.
+   * Charges one run of the schedule to its owner's write quota.
+   * @returns the time in ms until the owner is within the quota again.
    */
   charge(job: DelayedJob): number {
     const { written } = this.#options.quotas
-    return job.owner === undefined || !written.isUsed ? 0 : written.spend(callerOf(job.owner), recordBytes(job))
+    return job.owner === undefined || !written.hasQuotas ? 0 : written.spend(callerOf(job.owner), recordBytes(job))
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Ends transactions that settle jobs, for the groups that this broker coordinates. The queues apply the outcome first;
- * then the groups drop the transaction.
+ * Commits or aborts the job acknowledgements that a transaction has staged, for the groups that this broker
+ * coordinates. The queues apply the outcome first; then the groups drop the transaction.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -13,7 +13,7 @@ export interface StagedEndsOptions {
   readonly queues: Pick<QueueHost, 'openToWork'>
 }
 
-type End = Pick<Marker, 'producerId' | 'producerEpoch' | 'outcome'>
+type TransactionEnd = Pick<Marker, 'producerId' | 'producerEpoch' | 'outcome'>
 
 export class StagedEnds {
   readonly #options: StagedEndsOptions
@@ -23,10 +23,10 @@ export class StagedEnds {
   }
 
   /**
-   * Also ends the staged offsets of a consumer group. Idempotent, and safe for a group that has no part in the
-   * transaction. Errors: those of the coordinator.
+   * Applies the transaction's outcome to the group's staged jobs, or to the staged offsets of a consumer group.
+   * Idempotent, and safe for a group that is not part of the transaction. Throws any error from the coordinator.
    */
-  async end(groupId: string, end: End): Promise<void> {
+  async end(groupId: string, end: TransactionEnd): Promise<void> {
     const { coordinator, queues } = this.#options
     const { producerId, producerEpoch, outcome } = end
     const topicIds = coordinator.activeOf(groupId).stagedJobs.topicIds(groupId, producerId, producerEpoch)
@@ -50,13 +50,13 @@ export class StagedEnds {
    * Aborts the transaction in the queues and in the group within the same tick. Another transaction may stage the jobs
    * right afterwards, and its records must follow the abort in the log.
    */
-  async #abort(groupId: string, opened: readonly Queue[], aborted: Omit<End, 'outcome'>): Promise<void> {
+  async #abort(groupId: string, opened: readonly Queue[], aborted: Omit<TransactionEnd, 'outcome'>): Promise<void> {
     const { producerId, producerEpoch } = aborted
-    const forgotten = this.#removeStaged(groupId, { ...aborted, outcome: 'abort' })
-    await Promise.all([forgotten, ...opened.map((queue) => queue.endStaged(producerId, producerEpoch, 'abort'))])
+    const removal = this.#removeStaged(groupId, { ...aborted, outcome: 'abort' })
+    await Promise.all([removal, ...opened.map((queue) => queue.endStaged(producerId, producerEpoch, 'abort'))])
   }
 
-  async #removeStaged(groupId: string, { producerId, producerEpoch, outcome }: End): Promise<void> {
+  async #removeStaged(groupId: string, { producerId, producerEpoch, outcome }: TransactionEnd): Promise<void> {
     await this.#options.coordinator.run(groupId, (shard, nowMs) => {
       return shard.offsets.endStaged(groupId, producerId, producerEpoch, outcome, nowMs)
     })

@@ -33,13 +33,13 @@ export interface TakeCaller {
   readonly groupId: string
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal
-  /** Each of them also ends the wait. */
+  /** Further events that cancel the take, such as a loss of access. */
   readonly interruptions: readonly Interruption[]
 }
 
 /**
  * Runs a take from the broker that serves the client.
- * @param take sends the request with this id; empty = it cannot be cancelled.
+ * @param take sends the request with the given id. The id is empty if the feature level does not allow cancellation.
  */
 export async function cancellableTake<Jobs>(
   { coordinators, image }: TakeSender,
@@ -49,10 +49,10 @@ export async function cancellableTake<Jobs>(
   if (!featureGate(() => image().featureLevel).allows('take-cancellation')) return await take('')
   const takeId = randomUUID()
   const cancel = (): void => void coordinators.send(groupId, CANCEL_TAKE, { takeId }).catch(() => undefined)
-  const taking = take(takeId)
+  const pendingTake = take(takeId)
   const subscriptions = [abortOf(signal), ...interruptions].map((interruption) => interruption(cancel))
   try {
-    return await taking
+    return await pendingTake
   } finally {
     for (const unsubscribe of subscriptions) unsubscribe()
   }

@@ -18,7 +18,7 @@ export interface TopicView {
   layoutOf(queue: string): QueueLayout
   /** Updates the view if that is possible within about a second. */
   tryCatchUp(): Promise<void>
-  /** Resolves when the view has everything that was committed before the call. Errors: those of the controller. */
+  /** Resolves when the view has everything that was committed before the call. Rejects on a controller error. */
   catchUp(): Promise<void>
 }
 

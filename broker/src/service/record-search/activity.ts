@@ -21,16 +21,16 @@ export interface PartitionActivity {
 /** Maximum concurrent lookups, because each may read from disk. */
 const CONCURRENT_LOOKUPS = 4
 
-/** Errors: those of the partition. */
+/** Finds the offset for each of the query's timestamps. Throws the partition's error if it cannot be read. */
 export async function partitionActivity(
   { topic, topicId, partition, times }: ActivityQuery,
   { find, registry }: PartitionSearchOptions,
 ): Promise<PartitionActivity> {
   const id = Buffer.from(topicId, 'hex')
-  const found = orThrow(registry.get(topic, partition, id))
-  const state = found.state()
+  const replica = orThrow(registry.get(topic, partition, id))
+  const state = replica.state()
   if (state.kind === 'unavailable') throw state.error
-  const { logStartOffset, visibleEnd } = found.bounds()
+  const { logStartOffset, visibleEnd } = replica.bounds()
   if (times.length === 0) {
     const start = { topic, partition, topicId: id, offset: logStartOffset, endOffset: 0, lastEpoch: 0 }
     const reader = orThrow(find({ ...start, anyReplica: false, isReplay: false }))
@@ -41,7 +41,7 @@ export async function partitionActivity(
   }
   const offsets: number[] = []
   await runBounded(times.entries(), CONCURRENT_LOOKUPS, async ([index, timeMs]) => {
-    offsets[index] = (await found.offsetForTimestamp(timeMs))?.offset ?? visibleEnd
+    offsets[index] = (await replica.offsetForTimestamp(timeMs))?.offset ?? visibleEnd
   })
   return { logStartOffset, visibleEnd, firstMs: null, offsets }
 }

@@ -37,7 +37,7 @@ const QUOTED = /"((?:[^"\\]|\\.)*)"/sy
 const CONDITION = /([^\s"=<>!]*)(!=|<=|>=|=|<|>)/y
 const WORD = /[^\s"]+/y
 const NAME = /^[\p{L}\p{N}_$@:.-]+$/u
-const NAMES_MAX = 20
+const PATH_SEGMENTS_MAX = 20
 const QUOTING_HINT = 'enclose it in quotes to search for it as text'
 
 /** Errors: INVALID_REQUEST. */
@@ -51,14 +51,14 @@ export function parseFilter(text: string): Term[] {
       if (content.text !== '') terms.push({ kind: 'text', text: content.text })
       at = content.end
     } else {
-      const [whole, name = '', comparison = ''] = condition
-      const operand = contentAt(text, at + whole.length)
+      const [nameAndOperator, name = '', comparison = ''] = condition
+      const operand = contentAt(text, at + nameAndOperator.length)
       if (operand.text === '' && !operand.isQuoted) {
-        throw invalidFilter(`${JSON.stringify(whole)} has no value after it`, 'write "" for an empty text')
+        throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no value after it`, 'write "" for an empty text')
       }
       terms.push({
         kind: 'condition',
-        subject: subjectOf(name, whole),
+        subject: subjectOf(name, nameAndOperator),
         comparison: comparison as Comparison,
         operand: operand.text,
         isQuoted: operand.isQuoted,
@@ -70,15 +70,15 @@ export function parseFilter(text: string): Term[] {
   return terms
 }
 
-function subjectOf(name: string, whole: string): Subject {
-  if (name === '') throw invalidFilter(`${JSON.stringify(whole)} has no name before it`, QUOTING_HINT)
+function subjectOf(name: string, nameAndOperator: string): Subject {
+  if (name === '') throw invalidFilter(`${JSON.stringify(nameAndOperator)} has no name before it`, QUOTING_HINT)
   if (!NAME.test(name)) throw invalidFilter(`${JSON.stringify(name)} is not a valid field name`, QUOTING_HINT)
   if (name === 'key' || name === 'offset') return { kind: name }
   if (name === 'p') return { kind: 'partition' }
   if (name.startsWith('header.')) return { kind: 'header', name: name.slice('header.'.length) }
   const path = name.startsWith('.') ? name.slice(1) : name
-  if (path.split('.').length > NAMES_MAX)
-    throw invalidFilter(`${JSON.stringify(name)} has more than ${NAMES_MAX} names`)
+  if (path.split('.').length > PATH_SEGMENTS_MAX)
+    throw invalidFilter(`${JSON.stringify(name)} has more than ${PATH_SEGMENTS_MAX} names`)
   return { kind: 'field', name: path }
 }
 
@@ -90,9 +90,9 @@ function contentAt(
   const quoted = matchAt(QUOTED, text, at)
   const end = at + (quoted ?? matchAt(WORD, text, at) ?? [''])[0].length
   if (text[end] === '"' || (quoted !== null && end < text.length && endOf(SPACE, text, end) === end)) {
-    const rest = JSON.stringify(text.slice(at, at + 20))
+    const excerpt = JSON.stringify(text.slice(at, at + 20))
     throw invalidFilter(
-      `the quotes at ${rest} do not enclose a whole text`,
+      `the quotes at ${excerpt} do not enclose a whole text`,
       'write \\" for a quotation mark within one',
     )
   }

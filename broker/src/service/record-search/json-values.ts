@@ -15,9 +15,10 @@ export function* valuesAt(text: string, path: string): Generator<string, void, u
       else if (path.startsWith(`${member.name}.`)) yield* valuesAt(member.text, path.slice(member.name.length + 1))
     }
   } else if (value.startsWith('[')) {
-    const [, number = '', rest] = /^(\d+)(?:\.(.*))?$/s.exec(path) ?? []
+    const [, indexText = '', remainingPath] = /^(\d+)(?:\.(.*))?$/s.exec(path) ?? []
     for (const [index, item] of jsonItems(value).entries()) {
-      if (String(index) === number) yield* rest === undefined ? valueAndItems(item) : valuesAt(item, rest)
+      if (String(index) === indexText)
+        yield* remainingPath === undefined ? valueAndItems(item) : valuesAt(item, remainingPath)
       // A nested array is reachable only by its index.
       else if (item.startsWith('{')) yield* valuesAt(item, path)
     }

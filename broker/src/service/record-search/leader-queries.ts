@@ -20,7 +20,7 @@ export interface TargetPartition {
   readonly partition: number
 }
 
-/** The time to wait for a leader, and the retry interval. */
+/** How long to wait for a leader if the caller gives no `waitMs`. */
 const RETRY_TIMEOUT_MS = 3_000
 const RETRY_MS = 100
 
@@ -49,8 +49,9 @@ export class LeaderQueries {
     return async (query, waitMs = 0) => {
       const endMs = performance.now() + (waitMs || RETRY_TIMEOUT_MS)
       for (;;) {
-        const found = await this.#runOnLeader(query, type, execute, waitMs)
-        if (!isStratalogError(found) || !LEADERLESS_ERRORS.has(found.code) || performance.now() >= endMs) return found
+        const result = await this.#runOnLeader(query, type, execute, waitMs)
+        if (!isStratalogError(result) || !LEADERLESS_ERRORS.has(result.code) || performance.now() >= endMs)
+          return result
         await pause(RETRY_MS)
       }
     }
@@ -68,8 +69,8 @@ export class LeaderQueries {
       if (leaderId === null) return await execute(query)
       return await requests.send(leaderId, type, query, waitMs + type.timeoutMs)
     } catch (error) {
-      const isOlder = leaderId !== null && isUnknownRequest(error, type)
-      return isOlder ? olderLeaderError(leaderId, query, error) : errorOf(error)
+      const isUnsupportedByLeader = leaderId !== null && isUnknownRequest(error, type)
+      return isUnsupportedByLeader ? olderLeaderError(leaderId, query, error) : errorOf(error)
     }
   }
 }

@@ -6,7 +6,7 @@
  *  log   ......|-- examined --|------ skipped ------|        next poll: from the end of the log
  *                 matches ──> at most EVENT_RECORDS_MAX, evenly spread
  * ```
- * A slow client receives the next event later and with more records skipped. No memory is held in the meantime.
+ * A slow client receives the next event later and with more records skipped. No fetch memory is held in the meantime.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError } from '@stratalog/proto'
@@ -38,7 +38,7 @@ export interface LiveRecordsOptions {
 }
 
 /** The interval between events. With EVENT_RECORDS_MAX, it limits the output to 500 records per second. */
-const EVENT_MS = 250
+const EVENT_INTERVAL_MS = 250
 const EVENT_RECORDS_MAX = 125
 /** Maximum records per poll. If more than this many remain after a poll, the view skips to the end of the log. */
 const POLL_RECORDS_MAX = 5_000
@@ -48,7 +48,7 @@ const VALUE_BYTES_MAX = 16 * 1024
 const WAIT_MS = 10_000
 const RETRY_MS = 500
 const PARTITIONS_MAX = 1_000
-const ANY_ID = new Uint8Array()
+const ANY_TOPIC_ID = new Uint8Array()
 
 type Position = Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'>
 
@@ -71,7 +71,7 @@ export class LiveRecords {
     this.#isMatch = recordPredicate(this.#terms)
   }
 
-  /** Finds the end offsets of all partitions. Only later records are shown. Errors: those of reading the topic. */
+  /** Finds the end offsets of all partitions. Only later records are shown. Throws if the topic cannot be read. */
   async begin(): Promise<void> {
     // A partition that has no leader now has no known end offset, so it will start from this timestamp instead.
     const sinceMs = this.#options.nowMs()
@@ -81,7 +81,7 @@ export class LiveRecords {
     for (const { partition, nextOffset, error } of await this.#fetch(0)) {
       if (error !== null && !error.retriable) throw error
       const isKnown = error === null && nextOffset >= 0
-      this.#positions.set(partition, at(isKnown ? { offset: nextOffset } : { timestampMs: sinceMs }))
+      this.#positions.set(partition, positionAt(isKnown ? { offset: nextOffset } : { timestampMs: sinceMs }))
     }
   }
 
@@ -93,12 +93,12 @@ export class LiveRecords {
       const responses = await this.#fetch(WAIT_MS)
       if (signal.aborted) return
       const found: Match[] = []
-      for (const response of responses) found.push(...this.#take(response))
+      for (const response of responses) found.push(...this.#consumeResponse(response))
       this.#skipBacklog(responses)
-      if (found.length > 0) yield this.#event(found)
+      if (found.length > 0) yield this.#buildEvent(found)
       const isFailing = responses.some(({ error }) => error !== null)
-      const leftMs = (isFailing ? RETRY_MS : EVENT_MS) - (performance.now() - startMs)
-      if (leftMs > 0) await pause(leftMs)
+      const remainingMs = (isFailing ? RETRY_MS : EVENT_INTERVAL_MS) - (performance.now() - startMs)
+      if (remainingMs > 0) await pause(remainingMs)
     }
   }
 
@@ -118,8 +118,8 @@ export class LiveRecords {
     signal.addEventListener('abort', end, { once: true })
     const queries = this.#partitions().map((partition) => {
       // A partition that was added in the meantime is read from its start.
-      const position = this.#positions.get(partition) ?? at({ anchor: 'earliest' })
-      return { topic: this.#topic, partition, topicId: ANY_ID, ...position }
+      const position = this.#positions.get(partition) ?? positionAt({ anchor: 'earliest' })
+      return { topic: this.#topic, partition, topicId: ANY_TOPIC_ID, ...position }
     })
     const limits = { records: POLL_RECORDS_MAX, bytes: POLL_BYTES_MAX }
     try {
@@ -137,11 +137,11 @@ export class LiveRecords {
     }
   }
 
-  #take({ partition, error, records, nextOffset }: PartitionRecords): Match[] {
-    if (error?.code === 'OFFSET_OUT_OF_RANGE') this.#positions.set(partition, at({ anchor: 'earliest' }))
+  #consumeResponse({ partition, error, records, nextOffset }: PartitionRecords): Match[] {
+    if (error?.code === 'OFFSET_OUT_OF_RANGE') this.#positions.set(partition, positionAt({ anchor: 'earliest' }))
     else if (error !== null && !error.retriable) throw error
     if (error !== null) return []
-    this.#positions.set(partition, at({ offset: nextOffset }))
+    this.#positions.set(partition, positionAt({ offset: nextOffset }))
     const all = decodeRecords(records)
     this.#committedCount += all.length
     return all.filter(this.#isMatch).map((record) => ({ partition, ...copyTruncated(record, VALUE_BYTES_MAX) }))
@@ -151,12 +151,12 @@ export class LiveRecords {
     const behind = responses.filter(({ error, nextOffset, visibleEnd }) => error === null && nextOffset < visibleEnd)
     const count = behind.reduce((sum, { nextOffset, visibleEnd }) => sum + visibleEnd - nextOffset, 0)
     if (count <= POLL_RECORDS_MAX) return
-    for (const { partition, visibleEnd } of behind) this.#positions.set(partition, at({ offset: visibleEnd }))
+    for (const { partition, visibleEnd } of behind) this.#positions.set(partition, positionAt({ offset: visibleEnd }))
     this.#committedCount += count
     this.#skippedCount += count
   }
 
-  #event(found: readonly Match[]): LiveEvent {
+  #buildEvent(found: readonly Match[]): LiveEvent {
     const committedCount = this.#committedCount
     const examinedFraction = (committedCount - this.#skippedCount) / committedCount
     this.#committedCount = 0
@@ -168,6 +168,6 @@ export class LiveRecords {
   }
 }
 
-function at(position: Partial<Position>): Position {
+function positionAt(position: Partial<Position>): Position {
   return { offset: null, anchor: null, timestampMs: null, ...position }
 }

@@ -18,7 +18,7 @@ export class NewestMatches {
   #kept: KeptMatch[] = []
   #keptBytes = 0
   #hasDropped = false
-  #count = 0
+  #examinedCount = 0
   /** The timestamp of the first record. */
   #firstMs: number | null = null
 
@@ -31,7 +31,7 @@ export class NewestMatches {
   examine(record: LogRecord): void {
     this.#firstMs ??= record.timestamp
     if (this.#isMatch(record)) this.#keep(record)
-    this.#count++
+    this.#examinedCount++
   }
 
   get newestFirst(): FoundRecord[] {
@@ -44,7 +44,7 @@ export class NewestMatches {
   }
 
   get recordCount(): number {
-    return this.#count - (this.#hasDropped ? this.#kept[0]!.countBefore : 0)
+    return this.#examinedCount - (this.#hasDropped ? this.#kept[0]!.countBefore : 0)
   }
 
   get oldestMs(): number | null {
@@ -54,7 +54,7 @@ export class NewestMatches {
   #keep(record: LogRecord): void {
     const { record: copy, valueBytes } = copyTruncated(record, VALUE_BYTES_MAX)
     const bytes = sizeOf(copy)
-    this.#kept.push({ record: copy, valueBytes, bytes, countBefore: this.#count })
+    this.#kept.push({ record: copy, valueBytes, bytes, countBefore: this.#examinedCount })
     this.#keptBytes += bytes
     const { records, bytes: bytesMax } = this.#limits
     while (this.#kept.length > records || (this.#keptBytes > bytesMax && this.#kept.length > 1)) {

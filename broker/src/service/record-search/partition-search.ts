@@ -37,12 +37,16 @@ export interface PartitionSearchOptions {
 }
 
 const TURN_MS = 2
-/** Records between two clock checks. */
+/** The number of records that are scanned between two checks of the elapsed time. */
 const TURN_RECORDS = 16
+/** The factor by which the next scan's span grows after a scan that read few bytes. */
 const SPAN_GROWTH = 8
 const SPAN_MAX = 2 ** 40
 
-/** Returns null if other readers had priority for all of `waitMs`. Errors: those of the partition. */
+/**
+ * Scans one range of the partition. Returns null if other readers had priority for all of `waitMs`. Throws the
+ * partition's error if it cannot be read.
+ */
 export async function searchPartition(
   query: PartitionQuery,
   { find, registry }: PartitionSearchOptions,
@@ -52,8 +56,8 @@ export async function searchPartition(
   const searched = orThrow(registry.get(topic, partition, topicId))
   const { logStartOffset } = searched.bounds()
   const endOffset = await endOf(searched, query)
-  const none = { matches: [], recordCount: 0, readBytes: 0, oldestMs: null, problem: null }
-  if (endOffset <= logStartOffset) return { ...none, startOffset: endOffset, isDone: true, nextSpan: span }
+  const emptyResult = { matches: [], recordCount: 0, readBytes: 0, oldestMs: null, problem: null }
+  if (endOffset <= logStartOffset) return { ...emptyResult, startOffset: endOffset, isDone: true, nextSpan: span }
   const start = { topic, partition, topicId, offset: 0, endOffset, lastEpoch: 0, anyReplica: false, isReplay: true }
   const reader = orThrow(find(start))
   const rangeBytes = reader.readBytesMax
@@ -73,7 +77,7 @@ export async function searchPartition(
     oldestMs: matches.oldestMs,
     isDone: cutoffOffset === null && startOffset <= logStartOffset,
     nextSpan: Math.min(SPAN_MAX, isSmall ? span * SPAN_GROWTH : 2 * (endOffset - startOffset)),
-    problem: read.problem && unreadable(topic, partition, read.problem),
+    problem: read.problem && unreadableBatchError(topic, partition, read.problem),
   }
 }
 
@@ -103,8 +107,8 @@ async function scanRange(
   let problem: RangeScan['problem'] = null
   const turn = { startMs: performance.now() }
   // Once started, a range is read to its end, because a partial read would have to be repeated.
-  for (let leftMs = waitMs; reader.position < endOffset; leftMs = Number.POSITIVE_INFINITY) {
-    if (!(await mayRead(reader, leftMs))) return null
+  for (let remainingMs = waitMs; reader.position < endOffset; remainingMs = Number.POSITIVE_INFINITY) {
+    if (!(await awaitReadPermission(reader, remainingMs))) return null
     const batches = await reader.read(reader.readBytesMax)
     if (batches === null) break
     bytes += batches.length
@@ -139,13 +143,14 @@ async function scanRecords(
   }
 }
 
-/** Resolves with whether a read is allowed within `timeoutMs`. If so, `read` must follow. */
-async function mayRead(reader: PartitionReader, timeoutMs: number): Promise<boolean> {
+/** Waits up to `timeoutMs` for permission to read. If the result is true, the caller must call `reader.read`. */
+async function awaitReadPermission(reader: PartitionReader, timeoutMs: number): Promise<boolean> {
   const endMs = performance.now() + timeoutMs
   for (;;) {
-    const leftMs = endMs - performance.now()
+    const remainingMs = endMs - performance.now()
     const isAllowed = await new Promise<boolean>((resolve) => {
-      const timer = leftMs > 0 && Number.isFinite(leftMs) ? setTimeout(resolve, leftMs, false) : undefined
+      const timer =
+        remainingMs > 0 && Number.isFinite(remainingMs) ? setTimeout(resolve, remainingMs, false) : undefined
       const wake = (): void => {
         clearTimeout(timer)
         resolve(false)
@@ -153,7 +158,7 @@ async function mayRead(reader: PartitionReader, timeoutMs: number): Promise<bool
       if (reader.mayRead(wake)) {
         clearTimeout(timer)
         resolve(true)
-      } else if (leftMs <= 0) resolve(false)
+      } else if (remainingMs <= 0) resolve(false)
     })
     if (isAllowed) return true
     if (performance.now() >= endMs) return false
@@ -165,7 +170,7 @@ export function orThrow<Value>(value: Value | StratalogError): Value {
   return value
 }
 
-function unreadable(
+function unreadableBatchError(
   topic: string,
   partition: number,
   { offset, cause }: NonNullable<RangeScan['problem']>,

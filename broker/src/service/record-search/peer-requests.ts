@@ -71,9 +71,9 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null
     }),
   ),
   response: {
-    encode: (findings) => {
-      if (findings === null) return Buffer.alloc(0)
-      const { matches, problem, ...rest } = findings
+    encode: (scanResult) => {
+      if (scanResult === null) return Buffer.alloc(0)
+      const { matches, problem, ...rest } = scanResult
       return scanResultBody.encode({
         head: {
           ...rest,

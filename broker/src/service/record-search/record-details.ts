@@ -41,7 +41,7 @@ interface RecordLookup {
 }
 
 /**
- * Errors: RESOURCE_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of the
+ * Errors: RESOURCE_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; any error from the
  * partition.
  */
 export async function describeRecord(wanted: RecordAddress, options: PartitionSearchOptions): Promise<RecordDetails> {
@@ -54,7 +54,7 @@ export async function describeRecord(wanted: RecordAddress, options: PartitionSe
   const target: RecordLookup = { found: null, previousOffset: null, nextOffset: null }
   const header = await readBatch(reader, offset, target)
   if (header !== null && target.nextOffset === null) await readBatch(reader, offset, target)
-  if (header === null || target.found === null) throw noRecord(wanted, target.nextOffset)
+  if (header === null || target.found === null) throw recordNotFoundError(wanted, target.nextOffset)
   return {
     ...target.found,
     batch: batchDetailsOf(header),
@@ -88,11 +88,11 @@ async function lastOffsetBefore(
 ): Promise<number | null> {
   const query = { ...target, filter: '', beforeMs: null, limits: { records: 1, bytes: 1 }, waitMs: WAIT_MS }
   for (let next = { endOffset, span: 1 }; ; ) {
-    const findings = await searchPartition({ ...query, ...next }, options)
-    const offset = findings?.matches[0]?.record.offset
+    const scanResult = await searchPartition({ ...query, ...next }, options)
+    const offset = scanResult?.matches[0]?.record.offset
     if (offset !== undefined) return offset
-    if (findings === null || findings.isDone) return null
-    next = { endOffset: findings.startOffset, span: findings.nextSpan }
+    if (scanResult === null || scanResult.isDone) return null
+    next = { endOffset: scanResult.startOffset, span: scanResult.nextSpan }
   }
 }
 
@@ -101,7 +101,7 @@ function batchDetailsOf(header: BatchHeader): BatchDetails {
   return { baseOffset, lastOffset, recordCount, bytes: sizeBytes, compression: codec, leaderEpoch, producerId }
 }
 
-function noRecord({ topic, partition, offset }: RecordAddress, nextOffset: number | null): StratalogError {
+function recordNotFoundError({ topic, partition, offset }: RecordAddress, nextOffset: number | null): StratalogError {
   const next = nextOffset === null ? 'none follows' : `the next record is at ${nextOffset}`
   const text = `${topic}-${partition} has no record at offset ${offset}: ${next}`
   const hint = 'Compaction may have removed it, or the offset belongs to a control entry.'

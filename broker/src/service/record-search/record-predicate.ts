@@ -14,7 +14,13 @@ interface Candidate {
 }
 
 /** Term kinds in evaluation order, cheapest first. The cheap ones do not need the record's value. */
-const ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[] = ['offset', 'key', 'header', 'text', 'field']
+const EVALUATION_ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[] = [
+  'offset',
+  'key',
+  'header',
+  'text',
+  'field',
+]
 
 /** @returns whether any record of the partition can match. */
 export function mayHaveMatches(terms: readonly Term[], partition: number): boolean {
@@ -26,7 +32,7 @@ export function mayHaveMatches(terms: readonly Term[], partition: number): boole
 
 /** Compiles the terms into a predicate. Partition terms are ignored, so check {@link mayHaveMatches} first. */
 export function recordPredicate(terms: readonly Term[]): (record: LogRecord) => boolean {
-  const costOf = (term: Term): number => ORDER.indexOf(term.kind === 'text' ? 'text' : term.subject.kind)
+  const costOf = (term: Term): number => EVALUATION_ORDER.indexOf(term.kind === 'text' ? 'text' : term.subject.kind)
   const tests = [...terms].sort((a, b) => costOf(a) - costOf(b)).map(testOf)
   return (record) => {
     const searched = new SearchedRecord(record)
@@ -93,13 +99,13 @@ function textTest({ text }: TextTerm): Test {
     const { key, headers } = searched.record
     if (key !== null && isIn(key.toString())) return true
     const { valueText } = searched
-    if (isIn(valueText) || (valueText.includes('\\') && isIn(unescaped(valueText)))) return true
+    if (isIn(valueText) || (valueText.includes('\\') && isIn(unescapeJson(valueText)))) return true
     return headers.some((header) => isIn(header.key) || (header.value !== null && isIn(header.value.toString())))
   }
 }
 
 /** Decodes JSON escapes, because many programs write `\u00e9` for é. */
-function unescaped(text: string): string {
+function unescapeJson(text: string): string {
   return text.replace(/\\(?:u([0-9a-f]{4})|(["\\/]))/gi, (_, code: string | undefined, letter: string) =>
     code === undefined ? letter : String.fromCharCode(Number.parseInt(code, 16)),
   )
@@ -120,7 +126,7 @@ function* jsonCandidates(text: string, path: string): Generator<Candidate, void,
 function satisfiesCondition(condition: Condition, candidates: Iterable<Candidate>): boolean {
   const { comparison } = condition
   if (comparison !== '=' && comparison !== '!=') {
-    for (const candidate of candidates) if (isInOrder(condition, comparison, candidate)) return true
+    for (const candidate of candidates) if (satisfiesOrdering(condition, comparison, candidate)) return true
     return false
   }
   const isEqual = equalityOf(condition)
@@ -158,7 +164,7 @@ function matchesPieces(text: string, pieces: readonly string[]): boolean {
 }
 
 /** Compares numbers numerically, even if they are written as strings, and everything else lexically. */
-function isInOrder(
+function satisfiesOrdering(
   { operand, isQuoted }: Condition,
   comparison: Exclude<Comparison, '=' | '!='>,
   { text, isText }: Candidate,

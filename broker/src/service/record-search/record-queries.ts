@@ -59,12 +59,12 @@ export class RecordQueries {
     )
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; those of {@link TopicSearch.search}. */
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; any error from {@link TopicSearch.search}. */
   async search(request: SearchRequest, signal: AbortSignal): Promise<SearchResponse> {
     return await this.#search.search(this.#topic(request.topic), request, signal)
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; those of {@link describeRecord}. */
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; any error from {@link describeRecord}. */
   async describe(name: string, partition: number, offset: number): Promise<RecordDetails> {
     const topic = this.#topic(name)
     orThrow(findPartition(topic, partition))
@@ -72,20 +72,20 @@ export class RecordQueries {
   }
 
   /**
-   * @param bucketCount the number of histogram buckets; reduced for topics with many partitions. Errors:
-   * UNKNOWN_TOPIC_OR_PARTITION.
+   * Computes a histogram of the topic's records over time. Errors: UNKNOWN_TOPIC_OR_PARTITION.
+   * @param bucketCount the number of histogram buckets; reduced for topics with many partitions.
    */
   async activity(name: string, bucketCount: number): Promise<PartialActivity> {
     const topic = this.#topic(name)
-    const ends = await this.#activities(topic, [])
-    const starts = ends.found.flatMap(({ firstMs }) => firstMs ?? [])
+    const partitionBounds = await this.#activities(topic, [])
+    const firstTimestamps = partitionBounds.found.flatMap(({ firstMs }) => firstMs ?? [])
     const nowMs = this.#options.nowMs()
-    if (starts.length === 0) {
-      const [problem] = ends.problems
-      if (problem !== undefined && ends.found.length === 0) throw problem
-      return { startAtMs: null, endAtMs: nowMs, counts: [], problems: ends.problems }
+    if (firstTimestamps.length === 0) {
+      const [problem] = partitionBounds.problems
+      if (problem !== undefined && partitionBounds.found.length === 0) throw problem
+      return { startAtMs: null, endAtMs: nowMs, counts: [], problems: partitionBounds.problems }
     }
-    const startAtMs = Math.min(...starts)
+    const startAtMs = Math.min(...firstTimestamps)
     const endAtMs = Math.max(startAtMs, nowMs)
     const buckets = Math.max(1, Math.min(bucketCount, Math.floor(TIMESTAMP_LOOKUPS_MAX / topic.partitions.length)))
     const { found, problems } = await this.#activities(topic, timesBetween(startAtMs, endAtMs, buckets))

@@ -55,9 +55,9 @@ const WAIT_MS = 10_000
 const RETRY_MS = 500
 /** Maximum time that a bounded read waits for leaderless partitions. */
 const FAILING_MS_MAX = 30_000
-const ANY_ID = new Uint8Array()
-const LATEST = at({ anchor: 'latest' })
-const EARLIEST = at({ anchor: 'earliest' })
+const ANY_TOPIC_ID = new Uint8Array()
+const LATEST = positionAt({ anchor: 'latest' })
+const EARLIEST = positionAt({ anchor: 'earliest' })
 
 export class RecordTail {
   readonly #options: LiveRecordsOptions
@@ -83,7 +83,7 @@ export class RecordTail {
     return this.#positions
   }
 
-  /** Resolves the start positions. Errors: those of reading the topic at these positions. */
+  /** Resolves the start positions. Throws if the topic cannot be read at these positions. */
   async begin(): Promise<void> {
     const { from, isEndless } = this.#request
     const partitions = this.#partitions()
@@ -94,18 +94,18 @@ export class RecordTail {
     const topic = this.#topic()
     if (isMap(from)) for (const partition of from.keys()) orThrow(findPartition(topic, partition))
     // A partition that has no leader now has no known end offset, so `latest` means this timestamp instead.
-    const now = at({ timestampMs: this.#options.nowMs() })
+    const now = positionAt({ timestampMs: this.#options.nowMs() })
     const ends = await this.#findEnds(partitions)
     for (const partition of partitions) {
       const position = isMap(from) ? (from.get(partition) ?? EARLIEST) : from
       const end = ends.get(partition)
-      const latest = end === undefined ? now : at({ offset: end })
+      const latest = end === undefined ? now : positionAt({ offset: end })
       this.#positions.set(partition, position.anchor === 'latest' ? latest : position)
     }
     if (!isEndless) this.#ends = ends
-    const known = partitions.filter((partition) => this.#positions.get(partition)!.offset !== null)
-    if (known.length === 0) return
-    const { responses, release } = await this.#fetch(known, ONE_RECORD, 0)
+    const partitionsWithOffset = partitions.filter((partition) => this.#positions.get(partition)!.offset !== null)
+    if (partitionsWithOffset.length === 0) return
+    const { responses, release } = await this.#fetch(partitionsWithOffset, ONE_RECORD, 0)
     release()
     for (const { error } of responses) if (error !== null && !error.retriable && !isDeleted(error)) throw error
   }
@@ -115,12 +115,12 @@ export class RecordTail {
     const { signal } = this.#context
     let lastSuccessMs = performance.now()
     while (!signal.aborted) {
-      const partitions = this.#unfinished()
+      const partitions = this.#unfinishedPartitions()
       if (partitions.length === 0) return
       const { responses, release } = await this.#fetch(partitions, RESPONSE_LIMITS, this.#ends === null ? WAIT_MS : 0)
       try {
         for (const response of responses) {
-          const piece = this.#take(response)
+          const piece = this.#consumeResponse(response)
           if (piece !== null) yield piece
         }
       } finally {
@@ -148,7 +148,7 @@ export class RecordTail {
   }
 
   /** The partitions that have, or may get, records for the reader. */
-  #unfinished(): number[] {
+  #unfinishedPartitions(): number[] {
     const ends = this.#ends
     if (ends === null) return this.#partitions()
     return [...ends].flatMap(([partition, end]) =>
@@ -183,18 +183,18 @@ export class RecordTail {
     maxWaitMs: number,
   ): Promise<{ readonly responses: readonly PartitionRecords[]; readonly release: () => void }> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
-    const held = new AbortController()
+    const reservation = new AbortController()
     const release = (): void => {
       signal.removeEventListener('abort', release)
-      held.abort()
+      reservation.abort()
     }
     signal.addEventListener('abort', release, { once: true })
     const { topic, isEndless } = this.#request
     const queries = partitions.map((partition) => {
-      return { topic, partition, topicId: ANY_ID, ...(this.#positions.get(partition) ?? EARLIEST) }
+      return { topic, partition, topicId: ANY_TOPIC_ID, ...(this.#positions.get(partition) ?? EARLIEST) }
     })
     try {
-      const context = { connection, principal, clientId, deadlineMs, signal: held.signal }
+      const context = { connection, principal, clientId, deadlineMs, signal: reservation.signal }
       const request = { queries, limits, maxWaitMs, isReplay: !isEndless, isProbe: limits === ONE_RECORD }
       return { responses: await this.#options.fetch(context, request), release }
     } catch (error) {
@@ -205,15 +205,15 @@ export class RecordTail {
     }
   }
 
-  #take({ partition, error, records, nextOffset, logStartOffset }: PartitionRecords): TailPiece | null {
+  #consumeResponse({ partition, error, records, nextOffset, logStartOffset }: PartitionRecords): TailPiece | null {
     const offset = this.#positions.get(partition)?.offset ?? null
     if (error !== null && isDeleted(error) && offset !== null) {
-      this.#positions.set(partition, at({ offset: logStartOffset }))
+      this.#positions.set(partition, positionAt({ offset: logStartOffset }))
       return { kind: 'gap', partition, offset, nextOffset: logStartOffset }
     }
     if (error !== null && !error.retriable) throw error
     if (error !== null || nextOffset < 0 || nextOffset === offset) return null
-    this.#positions.set(partition, at({ offset: nextOffset }))
+    this.#positions.set(partition, positionAt({ offset: nextOffset }))
     const end = this.#ends?.get(partition) ?? Number.POSITIVE_INFINITY
     const found = decodeRecords(records).filter((record) => record.offset < end && this.#isMatch(record))
     return { kind: 'records', partition, records: found, nextOffset }
@@ -229,6 +229,6 @@ function isMap(from: TailRequest['from']): from is ReadonlyMap<number, TailPosit
   return from instanceof Map
 }
 
-function at(position: Partial<TailPosition>): TailPosition {
+function positionAt(position: Partial<TailPosition>): TailPosition {
   return { offset: null, anchor: null, timestampMs: null, ...position }
 }

@@ -12,13 +12,14 @@ export interface SearchSubject {
 }
 
 export interface SearchCursor {
+  /** All records after this time were scanned; null if there is no such time. */
   readonly reachedMs: number | null
   readonly positions: ReadonlyMap<number, SearchPosition>
 }
 
 /** The special positions, encoded as their index in this list. An offset is encoded as `offset + CODES.length`. */
 const CODES = ['end', 'done'] as const
-const SUBJECT_BYTES = 4
+const CHECKSUM_BYTES = 4
 
 export function encodeCursor(subject: SearchSubject, { reachedMs, positions }: SearchCursor): string {
   const count = positions.size === 0 ? 0 : Math.max(...positions.keys()) + 1
@@ -33,9 +34,9 @@ export function encodeCursor(subject: SearchSubject, { reachedMs, positions }: S
 /** Errors: INVALID_REQUEST. */
 export function decodeCursor(subject: SearchSubject, text: string): SearchCursor {
   const bytes = Buffer.from(text, 'base64url')
-  const numbers = bytes.toString('base64url') === text ? varintsIn(bytes.subarray(SUBJECT_BYTES)) : null
+  const numbers = bytes.toString('base64url') === text ? varintsIn(bytes.subarray(CHECKSUM_BYTES)) : null
   if (numbers === null || numbers.length === 0) throw invalidField('cursor', 'cursor is not from a previous response')
-  if (!bytes.subarray(0, SUBJECT_BYTES).equals(checksumOf(subject))) {
+  if (!bytes.subarray(0, CHECKSUM_BYTES).equals(checksumOf(subject))) {
     throw invalidField('cursor', 'cursor belongs to another search: topic, filter and before must stay the same')
   }
   const [reached = 0, ...codes] = numbers
@@ -44,7 +45,7 @@ export function decodeCursor(subject: SearchSubject, text: string): SearchCursor
 }
 
 function checksumOf({ topicId, filter, beforeMs }: SearchSubject): Buffer {
-  const checksum = Buffer.alloc(SUBJECT_BYTES)
+  const checksum = Buffer.alloc(CHECKSUM_BYTES)
   const text = Buffer.from(JSON.stringify([topicId, filter, beforeMs]))
   checksum.writeUInt32BE(crc32c(text, 0))
   return checksum
@@ -53,9 +54,9 @@ function checksumOf({ topicId, filter, beforeMs }: SearchSubject): Buffer {
 /** Encodes seven bits per byte, least significant first. */
 function varint(number: number): number[] {
   const bytes: number[] = []
-  for (let rest = number; ; rest = Math.floor(rest / 128)) {
-    if (rest < 128) return [...bytes, rest]
-    bytes.push((rest % 128) + 128)
+  for (let remaining = number; ; remaining = Math.floor(remaining / 128)) {
+    if (remaining < 128) return [...bytes, remaining]
+    bytes.push((remaining % 128) + 128)
   }
 }
 

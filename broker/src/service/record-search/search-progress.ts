@@ -48,6 +48,7 @@ export interface PartitionTask {
   readonly partition: number
   /** Exclusive; null = the end of the partition. */
   readonly endOffset: number | null
+  /** The maximum number of offsets to scan. */
   readonly span: number
 }
 
@@ -63,7 +64,7 @@ interface PartitionState {
   /** Every record before the position has this timestamp or an older one, if timestamps increase with offsets. */
   reachedMs: number
   span: number
-  isBusy: boolean
+  isScanning: boolean
   /** Whether this request has finished scanning the partition. */
   isPaused: boolean
 }
@@ -76,7 +77,7 @@ interface SortedMatch extends Match {
   readonly sortMs: number
 }
 
-const FIRST_SPAN = 100
+const FIRST_SPAN_OFFSETS = 100
 
 export class SearchProgress {
   readonly #limits: SearchLimits
@@ -88,12 +89,21 @@ export class SearchProgress {
   #oldestMs = Number.POSITIVE_INFINITY
   readonly #problems: StratalogError[] = []
 
-  /** @param reachedMs the time that an earlier request reached in all partitions; null if none has covered them all. */
+  /**
+   * @param reachedMs the timestamp back to which earlier requests have scanned all partitions; null if some partition
+   * has not been scanned yet.
+   */
   constructor(positions: ReadonlyMap<number, SearchPosition>, reachedMs: number | null, limits: SearchLimits) {
     this.#limits = limits
     this.#partitions = new Map(
       Array.from(positions, ([partition, position]) => {
-        const state = { partition, position, span: FIRST_SPAN, isBusy: false, isPaused: position === 'done' }
+        const state = {
+          partition,
+          position,
+          span: FIRST_SPAN_OFFSETS,
+          isScanning: false,
+          isPaused: position === 'done',
+        }
         // Partitions that have not been scanned yet come first.
         const newestMs = position === 'end' ? Number.POSITIVE_INFINITY : Number.MAX_VALUE
         return [partition, { ...state, reachedMs: reachedMs ?? newestMs }]
@@ -101,14 +111,14 @@ export class SearchProgress {
     )
   }
 
-  /** Returns the next partition to scan and marks it busy; null if none needs a scan now. */
+  /** Returns the next partition to scan and marks it as being scanned; null if none needs a scan now. */
   next(): PartitionTask | null {
     let next: PartitionState | null = null
     for (const state of this.#partitions.values()) {
-      if (!state.isBusy && !state.isPaused && (next === null || state.reachedMs > next.reachedMs)) next = state
+      if (!state.isScanning && !state.isPaused && (next === null || state.reachedMs > next.reachedMs)) next = state
     }
     if (next === null || (this.#isFull && next.reachedMs <= this.#found.at(-1)!.sortMs)) return null
-    next.isBusy = true
+    next.isScanning = true
     const { partition, position, span } = next
     return { partition, endOffset: typeof position === 'number' ? position : null, span }
   }
@@ -116,7 +126,7 @@ export class SearchProgress {
   add(partition: number, scanResult: ScanResult): void {
     const state = this.#partitions.get(partition)!
     const { matches, startOffset, recordCount, oldestMs, isDone, nextSpan, problem } = scanResult
-    state.isBusy = false
+    state.isScanning = false
     this.#hasSearched = true
     // A newer match of this partition was dropped during the scan. Discard these older ones, to keep the order.
     if (state.isPaused) return
@@ -140,7 +150,7 @@ export class SearchProgress {
   /** Records that the partition cannot be searched now. */
   fail(partition: number, error: StratalogError): void {
     const state = this.#partitions.get(partition)!
-    state.isBusy = false
+    state.isScanning = false
     state.isPaused = true
     if (!error.retriable) state.position = 'done'
     this.#problems.push(error)
@@ -148,7 +158,7 @@ export class SearchProgress {
 
   /** Releases a partition that was selected but not scanned. */
   release(partition: number): void {
-    this.#partitions.get(partition)!.isBusy = false
+    this.#partitions.get(partition)!.isScanning = false
   }
 
   /** Whether any partition was scanned. */
@@ -179,8 +189,8 @@ export class SearchProgress {
 
   /** All records after this time were scanned, if timestamps increase with offsets; null if there is no such time. */
   get reachedMs(): number | null {
-    const open = [...this.#partitions.values()].filter(({ position }) => position !== 'done')
-    const reachedMs = open.length === 0 ? this.#oldestMs : Math.max(...open.map((state) => state.reachedMs))
+    const unfinished = [...this.#partitions.values()].filter(({ position }) => position !== 'done')
+    const reachedMs = unfinished.length === 0 ? this.#oldestMs : Math.max(...unfinished.map((state) => state.reachedMs))
     return reachedMs >= 0 && reachedMs < Number.MAX_VALUE ? reachedMs : null
   }
 

@@ -15,7 +15,7 @@ export function timesBetween(startAtMs: number, endAtMs: number, bucketCount: nu
   return Array.from({ length: bucketCount - 1 }, (_, i) => Math.round(startAtMs + (i + 1) * bucketMs))
 }
 
-/** Counts offsets, which include control entries and records that compaction has removed. */
+/** Counts the offsets in each bucket. The counts include control entries and records that compaction has removed. */
 export function countsOf(activities: readonly PartitionActivity[], bucketCount: number): number[] {
   const counts = new Array<number>(bucketCount).fill(0)
   for (const { logStartOffset, visibleEnd, offsets } of activities) {

@@ -1,6 +1,6 @@
 /**
- * Searches a topic's records, newest first, for a limited time. Each partition is scanned by its leader, a few
- * concurrently.
+ * Searches a topic's records, newest first, for a limited time. Each partition is scanned by its leader, and a few
+ * partitions are scanned concurrently.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
@@ -34,7 +34,7 @@ export interface SearchResponse {
   readonly problems: readonly StratalogError[]
 }
 
-const SEARCH_MS = 2_000
+const SEARCH_MS_MAX = 2_000
 const READ_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum bytes of matches in a response. */
 export const MATCH_BYTES_MAX: number = 4 * 1024 * 1024
@@ -73,19 +73,19 @@ export class TopicSearch {
     subject: Pick<PartitionQuery, 'topic' | 'topicId' | 'filter' | 'beforeMs' | 'limits'>,
     signal: AbortSignal,
   ): Promise<void> {
-    const endMs = performance.now() + SEARCH_MS
+    const endMs = performance.now() + SEARCH_MS_MAX
     let readBytes = 0
     const work = async (): Promise<void> => {
       while (!signal.aborted && readBytes < READ_BYTES_MAX) {
         const waitMs = Math.ceil(endMs - performance.now())
         const task = waitMs > 0 ? progress.next() : null
         if (task === null) return
-        const findings = await this.#scan({ ...subject, ...task, waitMs }, waitMs)
-        if (findings === null) progress.release(task.partition)
-        else if (isStratalogError(findings)) progress.fail(task.partition, findings)
+        const scanResult = await this.#scan({ ...subject, ...task, waitMs }, waitMs)
+        if (scanResult === null) progress.release(task.partition)
+        else if (isStratalogError(scanResult)) progress.fail(task.partition, scanResult)
         else {
-          readBytes += findings.readBytes
-          progress.add(task.partition, findings)
+          readBytes += scanResult.readBytes
+          progress.add(task.partition, scanResult)
         }
       }
     }
@@ -96,15 +96,15 @@ export class TopicSearch {
 /** Computes the start positions of the search. Errors: INVALID_REQUEST. */
 function startOf({ filter, cursor, beforeMs }: SearchRequest, { name, topicId, partitions }: TopicImage): SearchCursor {
   const terms = parseFilter(filter)
-  const before = cursor === null ? null : decodeCursor({ topicId, filter, beforeMs }, cursor)
+  const previousCursor = cursor === null ? null : decodeCursor({ topicId, filter, beforeMs }, cursor)
   const positions = new Map<number, SearchPosition>(
     partitions.map((_, partition) => {
       const first = mayHaveMatches(terms, partition) ? 'end' : 'done'
-      return [partition, before?.positions.get(partition) ?? first]
+      return [partition, previousCursor?.positions.get(partition) ?? first]
     }),
   )
   const count = [...positions.values()].filter((position) => position !== 'done').length
-  if (count <= PARTITIONS_MAX) return { positions, reachedMs: before?.reachedMs ?? null }
+  if (count <= PARTITIONS_MAX) return { positions, reachedMs: previousCursor?.reachedMs ?? null }
   const text = `${name} has ${count} partitions to search, and the limit is ${PARTITIONS_MAX}: name some, as in p>=0 p<1000`
   throw invalidField('filter', text)
 }

@@ -1,5 +1,5 @@
 /**
- * Creates, lists and deletes ACLs. They are enforced elsewhere, and only if the broker setting `rights` enables that.
+ * Creates, lists and deletes ACLs. `AccessControl` enforces them, if the broker setting `rights` enables authorization.
  */
 import { randomBytes } from 'node:crypto'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'

@@ -22,8 +22,8 @@ const SESSION_ID: v.Type<SessionId> = v.object({ user: v.string(), id: v.string(
 const TIMEOUT_MS = 2_000
 const REFRESH_MS = 30_000
 /**
- * Maximum logouts kept per user. At the limit, the logout that expires first is dropped. So that its session stays
- * ended, every session of the user that expires before all kept logouts is then treated as logged out.
+ * Maximum logouts kept per user. At the limit, the logout that expires first is dropped. Its session must not become
+ * valid again, so each session of that user that expires no later than the earliest kept logout counts as logged out.
  */
 export const USER_LOGOUTS_MAX = 100
 
@@ -81,7 +81,7 @@ export class ConsoleLogouts {
   }
 
   /** Resolves when the other brokers' lists have been fetched at least once. */
-  async synchronized(): Promise<void> {
+  async ensureSynchronized(): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs - this.#fetchedAtMs >= REFRESH_MS) {
       this.#fetchedAtMs = nowMs

@@ -58,7 +58,7 @@ export class ConsoleSessions {
     const verified = this.#verify(token)
     if (verified === null) return null
     const { claims, credential } = verified
-    await this.#logouts.synchronized()
+    await this.#logouts.ensureSynchronized()
     const login = { user: claims.user, mechanism: 'PLAIN', expiresAtMs: claims.expiresAtMs, credential } as const
     const session = this.#options.login.resume(login, () => this.#logouts.has(claims))
     return session.isOver ? null : session

@@ -17,7 +17,7 @@ import {
 import type { RequestContext } from '../request-context.ts'
 import { awaitTopics } from '../topics/known-topics.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
-import { refusalById } from '../topics/topic-names.ts'
+import { authorizationErrorById } from '../topics/topic-names.ts'
 
 export interface GroupAuthorizerOptions {
   readonly access: AccessControl
@@ -25,7 +25,7 @@ export interface GroupAuthorizerOptions {
   readonly lookup: TopicLookup
 }
 
-export interface DividedTopics<Named> {
+export interface TopicsByAuthorization<Named> {
   readonly allowed: readonly Named[]
   readonly refused: ReadonlyMap<Named, StratalogError>
 }
@@ -43,7 +43,7 @@ export class GroupAuthorizer {
   }
 
   /** Filters a list of groups. A caller with Describe on the cluster sees all of them. */
-  visible<Group extends { readonly groupId: string }>(
+  filterVisible<Group extends { readonly groupId: string }>(
     context: RequestContext,
     groups: readonly Group[],
   ): readonly Group[] {
@@ -56,29 +56,31 @@ export class GroupAuthorizer {
    * Separates allowed from denied topics. Waits for the metadata if an allowed topic is unknown, because another broker
    * may have just created it.
    */
-  async divide<Named extends TopicName>(
+  async splitByAuthorization<Named extends TopicName>(
     context: RequestContext,
     operation: 'read' | 'describe',
     named: readonly Named[],
-  ): Promise<DividedTopics<Named>> {
+  ): Promise<TopicsByAuthorization<Named>> {
     const { access, coordinator, lookup } = this.#options
-    const mayExist = ({ topic, topicId }: TopicName): boolean =>
+    const shouldAwait = ({ topic, topicId }: TopicName): boolean =>
       topicId.length > 0 || access.allows(context, operation, 'topic', topic)
-    await awaitTopics(coordinator, lookup, access.isEnabled ? named.filter(mayExist) : named)
+    await awaitTopics(coordinator, lookup, access.isEnabled ? named.filter(shouldAwait) : named)
     const refused = new Map<Named, StratalogError>()
     if (!access.isEnabled) return { allowed: named, refused }
-    const refusals = new Map<string, StratalogError | null>()
+    const errorsByTopic = new Map<string, StratalogError | null>()
     for (const each of named) {
       const key = each.topicId.length > 0 ? hexOf(each.topicId) : `name ${each.topic}`
-      const refusal = refusals.has(key) ? refusals.get(key)! : this.#authorizationError(context, operation, each)
-      refusals.set(key, refusal)
-      if (refusal !== null) refused.set(each, refusal)
+      const error = errorsByTopic.has(key)
+        ? errorsByTopic.get(key)!
+        : this.#authorizationError(context, operation, each)
+      errorsByTopic.set(key, error)
+      if (error !== null) refused.set(each, error)
     }
     return { allowed: named.filter((each) => !refused.has(each)), refused }
   }
 
   /** Returns an error if the caller may not read a topic for which a group has offsets; otherwise null. */
-  readRefusal(context: RequestContext, topicId: string): StratalogError | null {
+  readAuthorizationError(context: RequestContext, topicId: string): StratalogError | null {
     const { access, coordinator } = this.#options
     const name = coordinator.topics.byId.get(topicId)?.name
     return name === undefined ? null : access.authorizationError(context, 'read', 'topic', name)
@@ -117,7 +119,7 @@ export class GroupAuthorizer {
     const { access, coordinator } = this.#options
     if (named.topicId.length === 0) return access.authorizationError(context, operation, 'topic', named.topic)
     const topic = findTopic(coordinator.topics, named)
-    return topic instanceof StratalogError ? null : refusalById(access, context, operation, topic)
+    return topic instanceof StratalogError ? null : authorizationErrorById(access, context, operation, topic)
   }
 }
 

@@ -34,7 +34,7 @@ test('a header is checked once for a connection, until the user changes', async 
   assert.equal(sessionOf(header), first, 'calls at the same time share the check')
   assert.equal((await first).principal.name, 'alice')
   assert.equal(sessionOf(header), await first)
-  assert.equal(logins.audited.length, 1)
+  assert.equal(logins.auditEvents.length, 1)
   await logins.setPassword('bob', 'secret')
   assert.equal(sessionOf(header), await first)
   logins.removeUser('alice')

@@ -26,8 +26,11 @@ const HEADERS_MAX = 16
 interface CachedSession {
   /** A promise while verification is in progress. */
   session: Session | Promise<Session>
-  untilMs: number
-  /** A token is verified again after the keys change, because its key may have been revoked. */
+  cachedUntilMs: number
+  /**
+   * The version of the token verification keys when the entry was cached. A token is verified again after the keys
+   * change, because its key may have been revoked.
+   */
   readonly tokenKeysVersion: object | null
 }
 
@@ -35,7 +38,7 @@ export class HeaderAuthenticator {
   readonly #logins: LoginApi
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #secret: Buffer = randomBytes(32)
-  readonly #known = new WeakMap<ClientConnection, Map<string, CachedSession>>()
+  readonly #cacheByConnection = new WeakMap<ClientConnection, Map<string, CachedSession>>()
 
   constructor(logins: LoginApi, clock: Pick<Clock, 'monotonicMs'>) {
     this.#logins = logins
@@ -51,7 +54,7 @@ export class HeaderAuthenticator {
    */
   sessionOf(caller: LoginCaller, header: string | null): Session | Promise<Session> {
     if (header === null || this.#logins.isOff) {
-      const session = this.#logins.withoutLogin(caller.connection)
+      const session = this.#logins.sessionWithoutCredentials(caller.connection)
       if (session !== null && !session.isOver) {
         caller.connection.hasNoLogin = session.mechanism === null
         return session
@@ -72,7 +75,7 @@ export class HeaderAuthenticator {
     }
     const session = this.#authenticate(caller, header)
     const { tokenKeysVersion } = this.#logins
-    const entry: CachedSession = { session, untilMs: this.#clock.monotonicMs() + CACHE_TTL_MS, tokenKeysVersion }
+    const entry: CachedSession = { session, cachedUntilMs: this.#clock.monotonicMs() + CACHE_TTL_MS, tokenKeysVersion }
     headers.set(key, entry)
     session.then(
       (known) => {
@@ -84,17 +87,17 @@ export class HeaderAuthenticator {
   }
 
   #headersOf(connection: ClientConnection): Map<string, CachedSession> {
-    let headers = this.#known.get(connection)
+    let headers = this.#cacheByConnection.get(connection)
     if (headers === undefined) {
       headers = new Map()
-      this.#known.set(connection, headers)
+      this.#cacheByConnection.set(connection, headers)
     }
     return headers
   }
 
-  #isValid({ session, untilMs, tokenKeysVersion }: CachedSession): boolean {
+  #isValid({ session, cachedUntilMs, tokenKeysVersion }: CachedSession): boolean {
     if (tokenKeysVersion !== this.#logins.tokenKeysVersion) return false
-    return !(session instanceof Promise) && !session.isOver && this.#clock.monotonicMs() < untilMs
+    return !(session instanceof Promise) && !session.isOver && this.#clock.monotonicMs() < cachedUntilMs
   }
 
   /**
@@ -114,22 +117,23 @@ export class HeaderAuthenticator {
       if (!this.#logins.mechanismsFor(caller.connection).includes(mechanism)) {
         throw new AuthenticationError(rejectionMessageOf(mechanism, caller.connection))
       }
-      const login = mechanism === 'PLAIN' ? await this.#byPassword(value) : await this.#logins.byToken(value)
-      return this.#logins.admitted(caller, login)
+      const login =
+        mechanism === 'PLAIN' ? await this.#authenticateBasic(value) : await this.#logins.loginWithToken(value)
+      return this.#logins.openSession(caller, login)
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
       return await this.#fail(caller, mechanism, error)
     }
   }
 
-  #byPassword(encoded: string): Promise<Login> {
+  #authenticateBasic(encoded: string): Promise<Login> {
     const text = Buffer.from(encoded, 'base64').toString()
     const end = text.indexOf(':')
-    return this.#logins.byPassword(text.slice(0, Math.max(0, end)), text.slice(end + 1))
+    return this.#logins.loginWithPassword(text.slice(0, Math.max(0, end)), text.slice(end + 1))
   }
 
   async #fail(caller: LoginCaller, mechanism: string, error: AuthenticationError): Promise<never> {
-    await this.#logins.failed(caller, mechanism, error)
+    await this.#logins.recordFailure(caller, mechanism, error)
     throw new StratalogError('SASL_AUTHENTICATION_FAILED', error.message)
   }
 }

@@ -33,7 +33,7 @@ export { AuthenticationError }
 export interface LoginRules {
   readonly auth: 'off' | 'optional' | 'required'
   readonly mechanisms: readonly Mechanism[]
-  /** 0 = no limit. */
+  /** The maximum lifetime of a session; 0 = no limit. */
   readonly sessionMsMax: number
   readonly failureDelayMs: number
   /** Null = tokens are not accepted. */
@@ -106,7 +106,7 @@ export class LoginApi {
   }
 
   /** The session of a connection that has sent no credentials; null if it must authenticate. */
-  withoutLogin({ certificatePrincipal, certificateExpiresAtMs }: ClientConnection): Session | null {
+  sessionWithoutCredentials({ certificatePrincipal, certificateExpiresAtMs }: ClientConnection): Session | null {
     if (certificatePrincipal === null) return this.#options.rules.auth === 'required' ? null : this.#anonymous
     return this.#newSession({
       principal: certificatePrincipal,
@@ -130,17 +130,18 @@ export class LoginApi {
   }
 
   /** Errors: AuthenticationError. */
-  byPassword(user: string, password: string): Promise<Login> {
+  loginWithPassword(user: string, password: string): Promise<Login> {
     return authenticatePassword(this.#passwords, user, password)
   }
 
   /** Errors: AuthenticationError. */
-  async byToken(token: string): Promise<Login> {
+  async loginWithToken(token: string): Promise<Login> {
     if (this.#tokens === null) throw new AuthenticationError('tokens are not accepted here')
     return await authenticateToken(this.#tokens, token)
   }
 
-  admitted(caller: LoginCaller, { user, mechanism, expiresAtMs, credential }: Login): Session {
+  /** Records a successful authentication in the audit log and creates its session. */
+  openSession(caller: LoginCaller, { user, mechanism, expiresAtMs, credential }: Login): Session {
     const { audit, clock, rules } = this.#options
     const principal = principalOf({ user, credential })
     caller.connection.newcomer?.loggedIn()
@@ -164,7 +165,7 @@ export class LoginApi {
    * Records a rejected client.
    * @param details written to the broker's log, and not sent to the client.
    */
-  refused(caller: LoginCaller, details: Readonly<Record<string, string>>): void {
+  recordRejection(caller: LoginCaller, details: Readonly<Record<string, string>>): void {
     this.#options.audit.write({
       event: 'refused',
       principal: principalText(ANONYMOUS),
@@ -177,10 +178,10 @@ export class LoginApi {
    * Counts a failed authentication. Resolves when the error may be sent; until then nothing more is read from the
    * client.
    */
-  failed(caller: LoginCaller, mechanism: string, { message: reason, user }: AuthenticationError): Promise<void> {
+  recordFailure(caller: LoginCaller, mechanism: string, { message: reason, user }: AuthenticationError): Promise<void> {
     const { clock } = this.#options
-    this.refused(caller, { mechanism, reason, ...(user === '' ? {} : { user }) })
-    const delayMs = this.#failures.failed(originOf(caller).address, clock.monotonicMs())
+    this.recordRejection(caller, { mechanism, reason, ...(user === '' ? {} : { user }) })
+    const delayMs = this.#failures.recordFailure(originOf(caller).address, clock.monotonicMs())
     return new Promise((resolve) => {
       clock.schedule(delayMs, resolve)
     })

@@ -36,7 +36,7 @@ export function checkAcl({ resourceType, name, principal, host }: NewAcl): void 
 
 /** Returns a warning if a valid ACL has no effect; otherwise null. */
 export function warningOf({ resourceType, operation }: NewAcl): string | null {
-  const known = OPERATIONS_OF[resourceType]
-  if (operation === 'all' || known.includes(operation)) return null
-  return `no request needs ${operation} on a ${resourceType}, so this ACL has no effect; the operations that apply are ${known.join(', ')}`
+  const applicable = OPERATIONS_OF[resourceType]
+  if (operation === 'all' || applicable.includes(operation)) return null
+  return `no request needs ${operation} on a ${resourceType}, so this ACL has no effect; the operations that apply are ${applicable.join(', ')}`
 }

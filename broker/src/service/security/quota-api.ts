@@ -18,7 +18,7 @@ export interface EntityQuotas {
   readonly quotas: readonly Pick<Quota, 'key' | 'value'>[]
 }
 
-/** @param value null removes the quota. Removing a quota that does not exist is not an error. */
+/** Changes to one entity's quotas. A null `value` removes the quota, which is not an error if it does not exist. */
 export interface QuotaChange {
   readonly entity: QuotaEntity
   readonly quotas: readonly { readonly key: string; readonly value: number | null }[]

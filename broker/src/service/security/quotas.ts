@@ -22,25 +22,25 @@ const CALL_WAIT_MS_MAX = 30_000
 const CONNECTION_WAIT_MS_MAX = 5_000
 
 export class Quotas {
-  /** Bytes of batches and records. */
+  /** Meters the bytes of batches and records that clients write; `read` meters the bytes that they read. */
   readonly written: QuotaMeters
   readonly read: QuotaMeters
-  /** Partitions that are created and deleted. */
-  readonly #changed: QuotaMeters
-  readonly #connected: QuotaMeters
+  /** Meters the partitions that clients create and delete. */
+  readonly #partitionChanges: QuotaMeters
+  readonly #newConnections: QuotaMeters
   readonly #clock: QuotasOptions['clock']
 
   constructor({ image, clock }: QuotasOptions) {
     const options = { quotas: () => image().security.quotas, clock }
     this.written = new QuotaMeters('producer_byte_rate', options)
     this.read = new QuotaMeters('consumer_byte_rate', options)
-    this.#changed = new QuotaMeters('controller_mutation_rate', options)
-    this.#connected = new QuotaMeters('connection_creation_rate', options)
+    this.#partitionChanges = new QuotaMeters('controller_mutation_rate', options)
+    this.#newConnections = new QuotaMeters('connection_creation_rate', options)
     this.#clock = clock
   }
 
   all(): readonly QuotaMeters[] {
-    return [this.written, this.read, this.#changed, this.#connected]
+    return [this.written, this.read, this.#partitionChanges, this.#newConnections]
   }
 
   /**
@@ -51,11 +51,11 @@ export class Quotas {
     const { deadlineMs, signal } = context
     const startMs = this.#clock.monotonicMs()
     for (let waitMs = meters.waitMs(context); waitMs > 0 && !signal.aborted; waitMs = meters.waitMs(context)) {
-      const leftMs = Math.min(
+      const remainingMs = Math.min(
         startMs + CALL_WAIT_MS_MAX - this.#clock.monotonicMs(),
         deadlineMs === null ? Number.POSITIVE_INFINITY : deadlineMs - this.#clock.nowMs(),
       )
-      if (waitMs >= leftMs) throw quotaExceeded(waitMs)
+      if (waitMs >= remainingMs) throw quotaExceeded(waitMs)
       await whileAuthorized(context, sleepOn(this.#clock, waitMs))
     }
   }
@@ -67,12 +67,12 @@ export class Quotas {
    */
   async admitWrite(context: RequestContext, sizeOf: () => number): Promise<void> {
     const { written } = this
-    if (!written.isUsed) return
+    if (!written.hasQuotas) return
     const bytes = sizeOf()
     const { produceBudget } = context.connection
     // No await may separate the final check from the charge. Otherwise concurrent calls could share one allowance.
     while (written.waitMs(context) > 0) {
-      if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
+      if (produceBudget.isExhausted) throw new StratalogError('OVERLOADED')
       produceBudget.acquire(bytes)
       await this.whenWithin(written, context).finally(() => produceBudget.release(bytes))
       if (context.signal.aborted) throw cancellation(context.signal)
@@ -82,7 +82,7 @@ export class Quotas {
 
   /**
    * Meters a unary call that returns records: waits for the quota, reads, and charges the result.
-   * Errors: THROTTLING_QUOTA_EXCEEDED, CANCELLED; those of `read`.
+   * Errors: THROTTLING_QUOTA_EXCEEDED, CANCELLED; any error of `read`.
    * @param read receives the size limit of its response; Infinity without a quota.
    */
   async meterRead<Result>(
@@ -96,21 +96,21 @@ export class Quotas {
       if (context.signal.aborted) throw cancellation(context.signal)
     }
     const result = await read(Math.ceil(meters.burstMax(context)))
-    if (meters.isUsed) meters.spend(context, sizeOf(result))
+    if (meters.hasQuotas) meters.spend(context, sizeOf(result))
     return result
   }
 
   /**
    * Runs a change that creates or deletes partitions. Depending on its protocol, a client that is over its quota is
-   * delayed before or after the change, or rejected. Errors: THROTTLING_QUOTA_EXCEEDED; those of the change.
+   * delayed before or after the change, or rejected. Errors: THROTTLING_QUOTA_EXCEEDED; any error of `change`.
    */
   async change<Result>(
     context: RequestContext,
     partitionCount: number,
     change: () => Promise<Result>,
   ): Promise<Result> {
-    const meters = this.#changed
-    if (!meters.isUsed) return await change()
+    const meters = this.#partitionChanges
+    if (!meters.hasQuotas) return await change()
     if (context.throttle === undefined) {
       await this.whenWithin(meters, context)
     } else if (context.takesQuotaErrors) {
@@ -133,8 +133,8 @@ export class Quotas {
    * @param address without a port.
    */
   connectionWaitMs(address: string): number | null {
-    const meters = this.#connected
-    if (!meters.isUsed) return 0
+    const meters = this.#newConnections
+    if (!meters.hasQuotas) return 0
     const client: QuotaUser = { principal: { kind: 'User', name: address }, clientId: '' }
     if (meters.waitMs(client) > CONNECTION_WAIT_MS_MAX) return null
     return meters.spend(client, 1)

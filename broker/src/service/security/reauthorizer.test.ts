@@ -12,7 +12,7 @@ function start() {
   const clock = new ManualClock()
   const { api } = new TestLogins({ auth: 'required', sessionMsMax: SESSION_MS }, clock)
   const context = memoryContext(memoryConnection(1))
-  const session = api.admitted(context, { user: 'alice', mechanism: 'PLAIN', expiresAtMs: null, credential: null })
+  const session = api.openSession(context, { user: 'alice', mechanism: 'PLAIN', expiresAtMs: null, credential: null })
   return { clock, context, session, reauthorizer: api.reauthorizer }
 }
 

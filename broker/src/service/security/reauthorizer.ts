@@ -1,5 +1,5 @@
 /**
- * Re-authorizes everything that is open on this broker: the streams, waits and connections of all protocols.
+ * Re-authorizes everything that is open on this broker: the streams, waiting calls and connections of all protocols.
  *
  * ```
  *  ACL or user changed ─┐
@@ -62,7 +62,7 @@ export class Reauthorizer {
     this.#options = options
   }
 
-  /** Calls and connections that are being watched. */
+  /** The number of calls and connections that are being watched. */
   get openCount(): number {
     return this.#open.size
   }
@@ -82,7 +82,7 @@ export class Reauthorizer {
     if (renewalKey !== null && session.endsAtMs !== null) {
       this.#renewable.set(connection, (this.#renewable.get(connection) ?? new Set<OpenCall>()).add(call))
     }
-    this.#checkExpiryAt(expiryOf(session))
+    this.#scheduleExpiryCheck(expiryOf(session))
     return authorization
   }
 
@@ -136,8 +136,8 @@ export class Reauthorizer {
   }
 
   /**
-   * Catches errors, because a failing listener must not keep the other calls open or stop the metadata from being
-   * applied.
+   * Re-checks one call. Errors are only logged, because a failing listener must not keep the other calls open or stop
+   * the metadata from being applied.
    */
   #recheck(authorization: CallAuthorization): void {
     try {
@@ -147,7 +147,7 @@ export class Reauthorizer {
     }
   }
 
-  #checkExpiryAt(endsAtMs: number): void {
+  #scheduleExpiryCheck(endsAtMs: number): void {
     if (endsAtMs >= this.#timerAtMs) return
     const { clock } = this.#options
     const nowMs = clock.nowMs()
@@ -166,7 +166,7 @@ export class Reauthorizer {
       if (endsAtMs <= nowMs) this.#recheck(authorization)
       else nextMs = Math.min(nextMs, endsAtMs)
     }
-    this.#checkExpiryAt(nextMs)
+    this.#scheduleExpiryCheck(nextMs)
   }
 }
 

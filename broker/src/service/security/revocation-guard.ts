@@ -28,7 +28,7 @@ export interface RevocationGuardOptions {
   readonly peerCertificate?: () => CertificateIdentity | null
 }
 
-const REPLACE_FIRST =
+const REPLACE_FIRST_HINT =
   'Install a new certificate on the broker first (`stratalog security issue`), then revoke the old one.'
 
 export class RevocationGuard {
@@ -46,10 +46,10 @@ export class RevocationGuard {
   async check({ connection }: Pick<RequestContext, 'connection'>, text: string): Promise<void> {
     const image = this.#options.image()
     if (!isRevocationText(text)) return
-    assertLevel(image)
-    const present = image.brokerSettings.get('all')?.get(REVOKED_CERTIFICATES) ?? ''
-    const before = new RevocationList(present)
-    const after = new RevocationList(applyRevocationText(present, text))
+    assertFeatureLevel(image)
+    const currentText = image.brokerSettings.get('all')?.get(REVOKED_CERTIFICATES) ?? ''
+    const before = new RevocationList(currentText)
+    const after = new RevocationList(applyRevocationText(currentText, text))
     const isNewlyRevoked = (certificate: CertificateIdentity | null = null): boolean =>
       certificate !== null && after.revokes(certificate) && !before.revokes(certificate)
     if (isNewlyRevoked(connection.certificate)) throw ownCertificateError()
@@ -73,7 +73,7 @@ export class RevocationGuard {
 }
 
 /** Checks the feature level. The controller does too, but release 0.2.0 would report only an unknown setting. */
-function assertLevel({ featureLevel }: MetadataImage): void {
+function assertFeatureLevel({ featureLevel }: MetadataImage): void {
   if (featureGate(() => featureLevel).allows('revoked-certificates')) return
   const { what, level } = FEATURES['revoked-certificates']
   const text = `${what} needs feature level ${level}, and the cluster is at ${featureLevel}`
@@ -90,12 +90,12 @@ function assertQuorums(image: MetadataImage, revokedIds: readonly number[], live
     const unreachableIds = controllers.map(({ brokerId }) => brokerId).filter((brokerId) => !liveIds.has(brokerId))
     const unreachable = unreachableIds.length > 0 ? `, and broker ${unreachableIds.join(', ')} is unreachable` : ''
     const text = `the certificate is in use by broker ${revokedIds.join(', ')}${unreachable}; the controllers would lose their quorum`
-    throw new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: REPLACE_FIRST })
+    throw new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: REPLACE_FIRST_HINT })
   }
   for (const brokerId of revokedIds.filter((id) => !brokers.get(id)?.isDrained)) {
     const error = checkQuorums(image, brokerId, remains, `the certificate of broker ${brokerId} is revoked`)
     if (error === null) continue
-    const hint = `${REPLACE_FIRST} To take these partitions offline instead, first run \`stratalog broker drain ${brokerId} --force\`.`
+    const hint = `${REPLACE_FIRST_HINT} To take these partitions offline instead, first run \`stratalog broker drain ${brokerId} --force\`.`
     throw new StratalogError(error.code, error.message, { hint })
   }
 }

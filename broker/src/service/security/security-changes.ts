@@ -28,7 +28,7 @@ export interface ChangeOptions {
   /** Validate and respond without applying the change. */
   readonly validateOnly?: boolean
   /** If true, one invalid change fails all changes with its error. */
-  readonly isWhole?: boolean
+  readonly isAllOrNothing?: boolean
 }
 
 /** Maximum changes per request. They form one batch of the metadata log, which every broker applies in one step. */
@@ -65,7 +65,7 @@ export class SecurityChanges {
     permission: Operation,
     changes: readonly Change[],
     recordsOf: (change: Change, image: SecurityImage) => readonly SecurityRecord[],
-    { isWhole = false, validateOnly = false }: ChangeOptions = {},
+    { isAllOrNothing = false, validateOnly = false }: ChangeOptions = {},
   ): Promise<(StratalogError | null)[]> {
     const image = await this.read(context, permission)
     const records: SecurityRecord[] = []
@@ -74,7 +74,7 @@ export class SecurityChanges {
         records.push(...recordsOf(change, image))
         return null
       } catch (error) {
-        if (!isStratalogError(error) || isWhole) throw error
+        if (!isStratalogError(error) || isAllOrNothing) throw error
         return error
       }
     })
@@ -82,7 +82,7 @@ export class SecurityChanges {
     return errors
   }
 
-  /** The caller must already be authorized. Errors: as for {@link changeEach}. */
+  /** Commits the records and audits them. The caller must already be authorized. Errors: as for {@link changeEach}. */
   async change(context: RequestContext, records: readonly SecurityRecord[], validateOnly = false): Promise<void> {
     if (records.length === 0) return
     if (records.length > RECORDS_MAX) {
@@ -97,7 +97,7 @@ export class SecurityChanges {
     for (const record of records) audit.write({ event: 'changed', ...caller, details: detailsOf(record, before) })
   }
 
-  /** Writes an export of the password verifiers to the audit log. */
+  /** Records in the audit log that the password verifiers were exported. */
   auditExport(context: RequestContext): void {
     this.#options.audit.write({ event: 'exported', ...callerOf(context), details: { what: 'passwords of all users' } })
   }

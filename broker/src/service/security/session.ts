@@ -9,15 +9,15 @@ export interface SessionProperties {
   readonly principal: Principal
   /** Null = not authenticated. */
   readonly mechanism: Mechanism | 'certificate' | null
-  /** ms since 1970; null = as long as the connection. */
+  /** When the session expires, in ms since 1970; null = it lasts as long as the connection. */
   readonly endsAtMs: number | null
   /** The credential that authenticated the user. The session ends when the stored credential changes. */
   readonly credential: Credential | null
   /** Set only for console sessions, which can be logged out. */
   readonly isLoggedOut?: () => boolean
   /**
-   * Returns the `endsAtMs` of a session that would start now with the same credentials. Absent if that would be no
-   * later.
+   * Returns the `endsAtMs` of a session that would start now with the same credentials. Absent if a new session
+   * would not expire later than this one.
    */
   readonly renewedEndMs?: () => number
 }

@@ -18,11 +18,11 @@ export class TopicAuthorizer {
   readonly #access: AccessControl
   readonly #context: RequestContext
   readonly #operation: 'read' | 'write' | 'describe'
-  /** Allocated on first use, because most requests never need it when authorization is off. */
-  #refusals: Map<string, StratalogError | null> | null = null
-  #version: object | null = null
+  /** Null entries are allowed topics. Allocated on first use, because it is not needed when authorization is off. */
+  #errorsByTopic: Map<string, StratalogError | null> | null = null
+  #aclVersion: object | null = null
   #lastTopic: string | null = null
-  #lastRefusal: StratalogError | null = null
+  #lastError: StratalogError | null = null
 
   constructor(access: AccessControl, context: RequestContext, operation: 'read' | 'write' | 'describe') {
     this.#access = access
@@ -35,19 +35,19 @@ export class TopicAuthorizer {
     const access = this.#access
     if (!access.isEnabled) return null
     const { version } = access
-    if (version !== this.#version) {
-      this.#refusals = null
-      this.#version = version
-    } else if (topic === this.#lastTopic) return this.#lastRefusal
-    this.#refusals ??= new Map()
-    let authorizationError = this.#refusals.get(topic)
+    if (version !== this.#aclVersion) {
+      this.#errorsByTopic = null
+      this.#aclVersion = version
+    } else if (topic === this.#lastTopic) return this.#lastError
+    this.#errorsByTopic ??= new Map()
+    let authorizationError = this.#errorsByTopic.get(topic)
     if (authorizationError === undefined) {
       authorizationError = access.authorizationError(this.#context, this.#operation, 'topic', topic)
-      if (this.#refusals.size >= TOPICS_MAX) this.#refusals.clear()
-      this.#refusals.set(topic, authorizationError)
+      if (this.#errorsByTopic.size >= TOPICS_MAX) this.#errorsByTopic.clear()
+      this.#errorsByTopic.set(topic, authorizationError)
     }
     this.#lastTopic = topic
-    this.#lastRefusal = authorizationError
+    this.#lastError = authorizationError
     return authorizationError
   }
 
@@ -63,28 +63,28 @@ export class TopicAuthorizer {
    * Serves a request for several topics, rejecting only the unauthorized ones. If a permission is revoked while the
    * response is being prepared, any wait is interrupted and that topic is rejected too.
    *
-   * @param serve receives the allowed queries. `isPart` is true if others were rejected, in which case it should not
-   * wait.
+   * @param serve receives the allowed queries. `isPartial` is true if others were rejected, in which case `serve`
+   * should not wait.
    * @returns results in query order.
    */
   async serveAllowed<Query extends TopicQuery, Result>(
     queries: readonly Query[],
-    serve: (allowed: readonly Query[], isPart: boolean, interruption: Interruption) => Promise<readonly Result[]>,
+    serve: (allowed: readonly Query[], isPartial: boolean, interruption: Interruption) => Promise<readonly Result[]>,
     refuse: (query: Query, error: StratalogError) => Result,
   ): Promise<readonly Result[]> {
     if (!this.#access.isEnabled) return await serve(queries, false, this.interruption([]))
-    const refusals = queries.map(({ topic }) => this.authorizationError(topic))
-    const allowed = queries.filter((_, index) => refusals[index] === null)
-    const isPart = allowed.length < queries.length
+    const initialErrors = queries.map(({ topic }) => this.authorizationError(topic))
+    const allowed = queries.filter((_, index) => initialErrors[index] === null)
+    const isPartial = allowed.length < queries.length
     const results = (
-      allowed.length === 0 && isPart ? [] : await serve(allowed, isPart, this.interruption(allowed))
+      allowed.length === 0 && isPartial ? [] : await serve(allowed, isPartial, this.interruption(allowed))
     ).values()
     return queries.map((query, index) => {
-      const before = refusals[index]!
-      if (before !== null) return refuse(query, before)
+      const initialError = initialErrors[index]!
+      if (initialError !== null) return refuse(query, initialError)
       const result = results.next().value!
-      const since = this.authorizationError(query.topic)
-      return since === null ? result : refuse(query, since)
+      const currentError = this.authorizationError(query.topic)
+      return currentError === null ? result : refuse(query, currentError)
     })
   }
 }

@@ -24,7 +24,7 @@ export interface UserDescription {
   readonly credentials: readonly Pick<Credential, 'mechanism' | 'iterations'>[]
 }
 
-/** @param verifier null removes the user's credential for the mechanism. */
+/** Sets a user's credential for one mechanism. A null `verifier` removes the credential. */
 export interface CredentialChange {
   readonly mechanism: ScramMechanism
   readonly verifier: ScramVerifier | null
@@ -118,7 +118,7 @@ export class UserApi {
     for (const mechanism of SCRAM_MECHANISMS) {
       credentials.push({ mechanism, verifier: await newScramVerifier(mechanism, password, ITERATIONS_MIN) })
     }
-    await this.change(context, [{ user, credentials }], (change) => change, { isWhole: true, validateOnly })
+    await this.change(context, [{ user, credentials }], (change) => change, { isAllOrNothing: true, validateOnly })
   }
 
   /**
@@ -127,11 +127,11 @@ export class UserApi {
    */
   async remove(context: RequestContext, user: string, validateOnly = false): Promise<readonly ScramMechanism[]> {
     const { credentials } = await this.#changes.read(context, 'alter')
-    const own = [...credentials.values()].filter((credential) => credential.user === user)
-    if (own.length === 0) throw unknownUser(user)
-    const records = own.map(({ mechanism }) => ({ type: 'credential-removed', user, mechanism }) as const)
+    const userCredentials = [...credentials.values()].filter((credential) => credential.user === user)
+    if (userCredentials.length === 0) throw unknownUser(user)
+    const records = userCredentials.map(({ mechanism }) => ({ type: 'credential-removed', user, mechanism }) as const)
     await this.#changes.change(context, records, validateOnly)
-    return own.map(({ mechanism }) => mechanism)
+    return userCredentials.map(({ mechanism }) => mechanism)
   }
 }
 

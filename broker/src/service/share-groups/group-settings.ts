@@ -81,12 +81,15 @@ export class GroupSettings {
     })
   }
 
-  /** Describes a group's settings, including defaults, sorted by name. Errors: those of {@link of}. */
+  /** Describes a group's settings, including defaults, sorted by name. Errors: as for {@link of}. */
   async describe(groupId: string, brokerSettings: readonly DescribedSetting[]): Promise<readonly DescribedSetting[]> {
     return describeGroupSettings(await this.of(groupId), brokerSettings)
   }
 
-  /** Errors: INVALID_REQUEST for an empty id, INVALID_GROUP_ID; those of the coordinator. */
+  /**
+   * Fetches the settings that the coordinator stores for a group.
+   * Errors: INVALID_REQUEST for an empty id, INVALID_GROUP_ID; coordinator errors.
+   */
   async of(groupId: string): Promise<SettingValues> {
     if (groupId === '') throw invalidField('resource_name', 'the group id is empty; groups have no default resource')
     const error = checkGroupId(groupId)
@@ -98,7 +101,8 @@ export class GroupSettings {
   }
 
   /**
-   * As {@link of}, sorted by name, and empty for a group that cannot have settings. Errors: those of the coordinator.
+   * Like {@link of}, but sorted by name, and empty for a group that cannot have settings.
+   * Errors: coordinator errors.
    */
   async overrides(groupId: string): Promise<SettingValues> {
     // The empty group id is valid for offsets only.
@@ -106,7 +110,7 @@ export class GroupSettings {
     try {
       return Object.fromEntries(Object.entries(await this.of(groupId)).sort(([a], [b]) => (a < b ? -1 : 1)))
     } catch (error) {
-      // The coordinator runs release 0.1.0.
+      // A coordinator that runs release 0.1.0 does not know this request.
       if (isUnknownRequest(error, GROUP_SETTINGS)) return {}
       throw error
     }
@@ -125,16 +129,19 @@ export class GroupSettings {
     return groups.map(({ groupId }) => groupId)
   }
 
-  /** Applies all operations or none. Errors: INVALID_CONFIG, INVALID_REQUEST; those of {@link of}. */
+  /** Applies all operations or none. Errors: INVALID_CONFIG, INVALID_REQUEST; see {@link of}. */
   async change(groupId: string, operations: readonly Operation[], validateOnly: boolean): Promise<void> {
     const { coordinator, coordinators, image } = this.#options
     const { set, unset } = changeOf(operations)
     const before = await this.of(groupId)
     const kept = Object.entries(before).filter(([name]) => !unset.includes(name))
     checkGroupTiming(before, { ...Object.fromEntries(kept), ...set }, coordinator.config)
-    // Checked here because the coordinator may run release 0.2.0.
-    const gated = featureGate(() => image().featureLevel).allows('kafka-settings') ? null : firstLevel3Setting(set)
-    if (gated !== null) throw valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
+    // The feature level is checked here because the coordinator may run release 0.2.0.
+    const gatedSetting = featureGate(() => image().featureLevel).allows('kafka-settings')
+      ? null
+      : firstLevel3Setting(set)
+    if (gatedSetting !== null)
+      throw valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${gatedSetting}`)
     if (!validateOnly) await coordinators.send(groupId, CHANGE_GROUP_SETTINGS, { groupId, set, unset })
   }
 }

@@ -25,7 +25,7 @@ const READ_BYTES = 256 * 1024
 /**
  * @param offsets ascending.
  * @param newCharge creates the memory charge for one read. If any batch is kept, the whole read buffer stays charged.
- * Errors: those of {@link RecordReads.read}.
+ * Errors: as for {@link RecordReads.read}.
  */
 export async function readJobBatches(
   records: Pick<RecordReads, 'read' | 'range'>,
@@ -36,35 +36,35 @@ export async function readJobBatches(
   const chunks: Buffer[] = []
   const removed: number[] = []
   let sizeBytes = 0
-  let next = 0
+  let nextIndex = 0
   const fits = (bytes: number): boolean => sizeBytes + bytes <= maxBytes || (isFirst && sizeBytes === 0)
   const skipRemoved = (endOffset: number): void => {
-    while (next < offsets.length && offsets[next]! < endOffset) removed.push(offsets[next++]!)
+    while (nextIndex < offsets.length && offsets[nextIndex]! < endOffset) removed.push(offsets[nextIndex++]!)
   }
   /** @returns false if a batch did not fit. */
   const keepBatchesOf = (chunk: Buffer): boolean => {
     for (let at = 0; at < chunk.length; at += sizeOf(chunk, at)) {
       const lastOffset = lastOffsetOf(chunk, at)
       skipRemoved(baseOffsetOf(chunk, at))
-      if (next === offsets.length || offsets[next]! > lastOffset) continue
+      if (nextIndex === offsets.length || offsets[nextIndex]! > lastOffset) continue
       if (!fits(sizeOf(chunk, at))) return false
       chunks.push(chunk.subarray(at, at + sizeOf(chunk, at)))
       sizeBytes += sizeOf(chunk, at)
-      while (next < offsets.length && offsets[next]! <= lastOffset) next++
+      while (nextIndex < offsets.length && offsets[nextIndex]! <= lastOffset) nextIndex++
     }
     return true
   }
   skipRemoved(records.range().start)
-  while (next < offsets.length && fits(1)) {
-    const admission = newCharge()
+  while (nextIndex < offsets.length && fits(1)) {
+    const charge = newCharge()
     const keptBytes = sizeBytes
     const readBytes = Math.max(1, Math.min(READ_BYTES, maxBytes - sizeBytes))
-    const read = await records.read(offsets[next]!, readBytes, { admission })
+    const read = await records.read(offsets[nextIndex]!, readBytes, { admission: charge })
     const isFull = !read.chunks.every(keepBatchesOf)
-    if (sizeBytes === keptBytes) admission.reduceTo(0)
+    if (sizeBytes === keptBytes) charge.reduceTo(0)
     if (isFull) break
     skipRemoved(read.nextOffset)
     if (read.chunks.length === 0) break
   }
-  return { chunks, sizeBytes, endOffset: offsets[next] ?? Number.POSITIVE_INFINITY, removed }
+  return { chunks, sizeBytes, endOffset: offsets[nextIndex] ?? Number.POSITIVE_INFINITY, removed }
 }

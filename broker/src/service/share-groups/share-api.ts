@@ -56,8 +56,8 @@ export interface NamedTopic {
 /** The topic whose offsets were changed, or the error that prevented it. */
 export type OffsetChange = AssignedTopic | StratalogError
 
-const COUNT_MAX = 1000
-const WAIT_MS_MAX = 300_000
+const TAKE_RECORDS_MAX = 1000
+const TAKE_WAIT_MS_MAX = 300_000
 
 /** Records of one partition that a member has acquired. */
 export interface ShareRead extends BatchLimit {
@@ -113,8 +113,8 @@ export class ShareApi {
     access.assert(context, 'describe', 'group', groupId)
     const refused = new Map<string, StratalogError>()
     for (const name of names ?? []) {
-      const refusal = access.authorizationError(context, 'describe', 'topic', name)
-      if (refusal !== null) refused.set(name, refusal)
+      const error = access.authorizationError(context, 'describe', 'topic', name)
+      if (error !== null) refused.set(name, error)
     }
     const wanted = names?.filter((name) => !refused.has(name)) ?? null
     if (wanted?.length === 0) return refused
@@ -127,7 +127,7 @@ export class ShareApi {
 
   /**
    * Sets the group's start offsets, and returns one result per topic; see {@link ShareHost.alterOffsets}. Must be
-   * called on the group's coordinator. Errors: those that concern the whole group.
+   * called on the group's coordinator. Throws only for errors that concern the whole group.
    */
   async alterOffsets(
     context: RequestContext,
@@ -140,7 +140,7 @@ export class ShareApi {
     })
   }
 
-  /** As {@link alterOffsets}: see {@link ShareHost.deleteOffsets}. */
+  /** Deletes the group's offsets; see {@link ShareHost.deleteOffsets}. Results are as for {@link alterOffsets}. */
   async deleteOffsets(
     context: RequestContext,
     groupId: string,
@@ -161,14 +161,14 @@ export class ShareApi {
   ): Promise<readonly OffsetChange[]> {
     const { access, groups, host } = this.#options
     access.assert(context, operation, 'group', groupId)
-    const refusals = topics.map(({ name }) => access.authorizationError(context, 'read', 'topic', name))
-    if (topics.length === 0 || refusals.includes(null)) {
+    const authorizationErrors = topics.map(({ name }) => access.authorizationError(context, 'read', 'topic', name))
+    if (topics.length === 0 || authorizationErrors.includes(null)) {
       await groups.withCoordinator(context, groupId, host.assertInactive(groupId, operation === 'delete'))
     }
     const results: OffsetChange[] = []
     for (const [index, topic] of topics.entries()) {
       try {
-        results.push(refusals[index] ?? (await groups.withCoordinator(context, groupId, change(topic))))
+        results.push(authorizationErrors[index] ?? (await groups.withCoordinator(context, groupId, change(topic))))
       } catch (error) {
         if (!isStratalogError(error)) throw error
         results.push(error)
@@ -198,13 +198,13 @@ export class ShareApi {
     return this.#options.clock.monotonicMs()
   }
 
-  /** Errors: GROUP_AUTHORIZATION_FAILED. */
-  assertMember(context: RequestContext, groupId: string): void {
+  /** Checks that the caller is authorized to read the group. Errors: GROUP_AUTHORIZATION_FAILED. */
+  assertGroupReadable(context: RequestContext, groupId: string): void {
     this.#options.access.assert(context, 'read', 'group', groupId)
   }
 
   /** Returns an error that names the leader if this broker does not serve the partition; otherwise null. */
-  refusalOf({ name, topicId }: NamedTopic, partition: number): StratalogError | null {
+  partitionError({ name, topicId }: NamedTopic, partition: number): StratalogError | null {
     // The batches of internal topics are not stored in Kafka's format.
     if (isInternalTopic(name)) {
       const text = `share groups cannot read the internal topic ${name}`
@@ -216,8 +216,8 @@ export class ShareApi {
   }
 
   /**
-   * Acquires records for a member, which must be authorized for the topics. Returns none if the wait times out. Errors:
-   * those of the coordinator.
+   * Acquires records for a member, which must be authorized for the topics. Returns none if the wait times out.
+   * Errors: coordinator errors.
    */
   async take(
     context: RequestContext,
@@ -231,20 +231,20 @@ export class ShareApi {
     const limited = {
       ...request,
       deadLettersDenied,
-      count: Math.min(count, COUNT_MAX),
-      waitMs: Math.min(waitMs, WAIT_MS_MAX),
+      count: Math.min(count, TAKE_RECORDS_MAX),
+      waitMs: Math.min(waitMs, TAKE_WAIT_MS_MAX),
     }
     const timeoutMs = TAKE_SHARED.timeoutMs + limited.waitMs
     const { groupId } = request
-    const hasLostDeadLetters = (): boolean =>
+    const hasLostDeadLetterPermission = (): boolean =>
       request.topics.some(({ queue }) => !deadLettersDenied.includes(queue) && !deadLetterAccess.allows(context, queue))
-    const interruptions = [interruption, interruptionOf(context, hasLostDeadLetters)]
+    const interruptions = [interruption, interruptionOf(context, hasLostDeadLetterPermission)]
     return await cancellableTake(this.#options, { groupId, signal: context.signal, interruptions }, (takeId) =>
       coordinators.send(groupId, TAKE_SHARED, { ...limited, takeId }, { timeoutMs }),
     )
   }
 
-  /** Returns null or LOCK_LOST for each result. Errors: those of the coordinator. */
+  /** Reports job results to the coordinator. Returns null or LOCK_LOST for each. Errors: coordinator errors. */
   async settle(
     context: RequestContext,
     groupId: string,
@@ -257,8 +257,8 @@ export class ShareApi {
   }
 
   /**
-   * Reads the batches that contain these records, as long as memory is available without waiting. Errors: those of the
-   * partition, with its leader.
+   * Reads the batches that contain these records, as long as memory is available without waiting.
+   * Errors: partition errors, with the current leader attached.
    */
   async read(
     { connection }: RequestContext,
@@ -272,7 +272,7 @@ export class ShareApi {
     try {
       if (isStratalogError(found)) throw found
       const batches = await readJobBatches(found.records, offsets, limit, newCharge)
-      found.traffic.read(batches.sizeBytes)
+      found.traffic.recordRead(batches.sizeBytes)
       return batches
     } catch (error) {
       reservation.remove(reservation.usedBytes - heldBytes)
@@ -281,9 +281,9 @@ export class ShareApi {
   }
 
   /**
-   * Waits for the memory that a {@link read} was refused.
+   * Waits for memory after a {@link read} could not reserve enough.
    * @param untilMs on the clock of {@link nowMs}.
-   * @returns whether it was admitted.
+   * @returns whether the memory was granted.
    */
   async waitForMemory({ signal }: RequestContext, reservation: Reservation, untilMs: number): Promise<boolean> {
     return await reservation.wait(Math.max(MEMORY_WAIT_MS_MIN, untilMs - this.nowMs()), signal)
@@ -297,15 +297,15 @@ export class ShareApi {
   /** Whether the client has exceeded its read quota. If so, it is sent the throttle time. */
   isOverQuota(context: RequestContext): boolean {
     const { read } = this.#options.quotas
-    const waitMs = read.isUsed ? read.waitMs(context) : 0
+    const waitMs = read.hasQuotas ? read.waitMs(context) : 0
     context.throttle?.(waitMs)
     return waitMs > 0
   }
 
   /** Charges sent bytes to the client's quota. */
-  spend(context: RequestContext, bytes: number): void {
+  chargeQuota(context: RequestContext, bytes: number): void {
     const { read } = this.#options.quotas
-    if (read.isUsed) context.throttle?.(read.spend(context, bytes))
+    if (read.hasQuotas) context.throttle?.(read.spend(context, bytes))
   }
 
   #partition(name: string, topicId: string, partition: number): FetchablePartition | StratalogError {

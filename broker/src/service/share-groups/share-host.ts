@@ -58,22 +58,22 @@ interface ShareGroup {
   readonly active: ActiveCoordinator
   readonly members: ShareMembers
   /** The ids of the topics on which the group has started. */
-  readonly begun: Set<string>
+  readonly startedTopicIds: Set<string>
   /** Names of topics that a member subscribed to before they existed. */
-  readonly awaited: Set<string>
+  readonly awaitedTopicNames: Set<string>
 }
 
 const SWEEP_MS = 1000
 const HEARTBEATS_PER_SESSION_MIN = 3
 const AWAITED_COUNT_MAX = 1000
-/** Once a take has locked its first records, it waits at most this long for records of other topics. */
+/** Once a request has locked its first records, it waits at most this long for records of other topics. */
 const GATHER_MS = 20
 
 export class ShareHost {
   readonly #options: ShareHostOptions
   readonly #groups = new Map<string, ShareGroup>()
   readonly #stopSweeping: () => void
-  #turn = 0
+  #topicRotation = 0
 
   constructor(options: ShareHostOptions) {
     const { requests, clock } = options
@@ -88,7 +88,7 @@ export class ShareHost {
     this.#stopSweeping()
   }
 
-  /** Errors: those of the coordinator, of {@link ShareMembers.heartbeat} and of {@link QueueHost.open}. */
+  /** Errors: coordinator errors; see also {@link ShareMembers.heartbeat} and {@link QueueHost.open}. */
   async heartbeat(request: ShareHeartbeat): Promise<HeartbeatResult> {
     const { coordinator, clock } = this.#options
     const { groupId, memberId } = request
@@ -114,7 +114,7 @@ export class ShareHost {
     }
   }
 
-  /** @returns the member's topics that exist. */
+  /** Starts the group on the member's topics where necessary, and returns the topics that exist. */
   async #beginTopics(groupId: string, group: ShareGroup, member: ShareMember): Promise<readonly AssignedTopic[]> {
     const { topics } = this.#options.coordinator
     const assigned: AssignedTopic[] = []
@@ -122,21 +122,21 @@ export class ShareHost {
       if (isInternalTopic(name)) continue
       const topic = topics.byName.get(name)
       if (topic === undefined) {
-        if (group.awaited.size < AWAITED_COUNT_MAX) group.awaited.add(name)
+        if (group.awaitedTopicNames.size < AWAITED_COUNT_MAX) group.awaitedTopicNames.add(name)
         continue
       }
-      if (!group.begun.has(topic.topicId)) {
+      if (!group.startedTopicIds.has(topic.topicId)) {
         const start = this.#startOf({ queue: name, groupId }, await this.#settingsOf(groupId))
         await this.#options.queues.openToWork({ queue: name, groupId }, start)
       }
-      group.awaited.delete(name)
-      group.begun.add(topic.topicId)
+      group.awaitedTopicNames.delete(name)
+      group.startedTopicIds.add(topic.topicId)
       assigned.push(topic)
     }
     return assigned
   }
 
-  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND for a group that is not a queue group; those of the coordinator. */
+  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND for a group that is not a queue group; coordinator errors. */
   async describe(groupId: string): Promise<DescribedShareGroup> {
     const invalid = checkGroupId(groupId)
     if (invalid !== null) throw invalid
@@ -153,7 +153,7 @@ export class ShareHost {
   /**
    * The group's progress in existing topics. Only queue groups have any.
    * @param names null = all topics that it consumes.
-   * Errors: those of the coordinator and of {@link QueueHost.open}.
+   * Errors: coordinator errors; see also {@link QueueHost.open}.
    */
   async offsets(groupId: string, names: readonly string[] | null): Promise<ReadonlyMap<string, TopicProgress>> {
     const { coordinator, queues } = this.#options
@@ -172,7 +172,7 @@ export class ShareHost {
 
   /**
    * Checks that the offsets of a group may be changed. Errors: INVALID_GROUP_ID; GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND
-   * for a consumer group, and with `mustExist` for an unknown one; those of the coordinator.
+   * for a consumer group, and with `mustExist` for an unknown one; coordinator errors.
    */
   async assertInactive(groupId: string, mustExist: boolean): Promise<void> {
     await (mustExist ? this.describe(groupId) : this.#assertNoConsumerGroup(groupId))
@@ -183,7 +183,7 @@ export class ShareHost {
    * Sets the group's start offsets in a topic, and creates the group if necessary.
    * @param starts offsets by partition. An offset beyond the end selects the end, a negative one means none, and
    * unknown partitions are ignored.
-   * Errors: GROUP_NOT_EMPTY, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator.
+   * Errors: GROUP_NOT_EMPTY, UNKNOWN_TOPIC_OR_PARTITION; coordinator errors.
    */
   async alterOffsets(name: QueueName, starts: ReadonlyMap<number, number>): Promise<AssignedTopic> {
     const topic = this.#topicOf(name.queue)
@@ -230,8 +230,8 @@ export class ShareHost {
     const { groupId } = name
     this.assertEmpty(groupId)
     await queues.reopen(name)
-    await coordinator.run(groupId, (shard, nowMs) => shard.queues.restart(groupId, topicId, starts, nowMs))
-    this.#groups.get(groupId)?.begun.delete(topicId)
+    await coordinator.run(groupId, (shard, nowMs) => shard.queues.resetProgress(groupId, topicId, starts, nowMs))
+    this.#groups.get(groupId)?.startedTopicIds.delete(topicId)
   }
 
   #topicOf(name: string): AssignedTopic {
@@ -248,7 +248,7 @@ export class ShareHost {
     })
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, as in Kafka for a group of another type; those of the coordinator. */
+  /** Errors: GROUP_ID_NOT_FOUND, as in Kafka for a group of another type; coordinator errors. */
   async #assertNoConsumerGroup(groupId: string): Promise<void> {
     try {
       await this.#options.coordinator.run(groupId, (shard) => shard.queues.progress(groupId, '', 0))
@@ -261,7 +261,7 @@ export class ShareHost {
   /** The group's start position in a topic that it has not consumed yet. */
   #startOf({ queue: topic, groupId }: QueueName, settings: Readonly<Record<string, string>>): GroupStart {
     // The topic was created after the subscription, so all of its records are new to the group.
-    if (this.#groups.get(groupId)?.awaited.has(topic)) return 'earliest'
+    if (this.#groups.get(groupId)?.awaitedTopicNames.has(topic)) return 'earliest'
     // The group with the queue's name starts at the beginning. Any jobs that it skipped would be deleted as finished.
     const isOwnGroup = groupId === topic && this.#options.deadLetterAccess.isQueue(topic)
     return shareGroupConfig(settings, isOwnGroup ? 'earliest' : 'latest').start
@@ -279,8 +279,8 @@ export class ShareHost {
     const group = {
       active,
       members: new ShareMembers(coordinator.config),
-      begun: new Set<string>(),
-      awaited: new Set<string>(),
+      startedTopicIds: new Set<string>(),
+      awaitedTopicNames: new Set<string>(),
     }
     this.#groups.set(groupId, group)
     return group
@@ -296,12 +296,12 @@ export class ShareHost {
   }
 
   /**
-   * May return more than `count` records if several topics receive some at the same time.
-   * @param end ends the wait of all queues.
+   * Locks records for a member. May return more than `count` if several topics receive records at the same time.
+   * @param waitController ends the wait in all queues.
    */
   async #take(
     { groupId, topics: requested, deadLettersDenied = [], count, waitMs }: TakeShared,
-    end: AbortController,
+    waitController: AbortController,
   ): Promise<SharedJobs> {
     const topics = requested.map(({ queue, partitions }) => {
       const mayDeadLetter = this.#options.queues.deadLetterCheck({
@@ -318,32 +318,37 @@ export class ShareHost {
     const queues = await Promise.all(topics.map(open))
     const taken = topics.map((): readonly Delivery[] => [])
     const errors: unknown[] = []
-    let left = count
+    let remainingCount = count
     const takeAt = async (index: number, timeoutMs: number): Promise<void> => {
       try {
-        const take = { ...topics[index]!, lockMs, count: left, waitMs: timeoutMs }
-        taken[index] = await takeFrom(queues[index]!, take, end)
-        left -= taken[index].length
+        const take = { ...topics[index]!, lockMs, count: remainingCount, waitMs: timeoutMs }
+        taken[index] = await takeFrom(queues[index]!, take, waitController)
+        remainingCount -= taken[index].length
       } catch (error) {
         errors.push(error)
       }
     }
     let cancelGathering: (() => void) | null = null
     // Rotate the first topic, so that a busy topic does not starve the others.
-    for (let step = 0, first = this.#turn++; step < queues.length && left > 0 && queues.length > 1; step++) {
+    for (
+      let step = 0, first = this.#topicRotation++;
+      step < queues.length && remainingCount > 0 && queues.length > 1;
+      step++
+    ) {
       await takeAt((first + step) % queues.length, 0)
-      if (left < count) cancelGathering ??= this.#options.clock.schedule(GATHER_MS, () => end.abort())
+      if (remainingCount < count)
+        cancelGathering ??= this.#options.clock.schedule(GATHER_MS, () => waitController.abort())
     }
     cancelGathering?.()
-    if (left === count) {
+    if (remainingCount === count) {
       const wait = async (index: number): Promise<void> => {
         await takeAt(index, waitMs)
-        if (left < count) end.abort()
+        if (remainingCount < count) waitController.abort()
       }
       await Promise.all(queues.map((_, index) => wait(index)))
     }
     // Records that were taken must reach the leader even if another queue has failed, or their locks would expire.
-    if (left === count && errors.length > 0) throw errors[0]
+    if (remainingCount === count && errors.length > 0) throw errors[0]
     return {
       lockMs,
       allowsRenew,
@@ -358,14 +363,17 @@ interface QueueTake extends Pick<TakeShared, 'count' | 'waitMs'> {
   readonly mayDeadLetter: () => boolean
 }
 
-/** @param end ends the wait, and is aborted when the queue closes. Errors: the error with which the queue closes. */
+/**
+ * Takes jobs from one queue through a temporary worker. Errors: the error with which the queue closes.
+ * @param waitController ends the wait, and is aborted when the queue closes.
+ */
 async function takeFrom(
   queue: Queue,
   { partitions, lockMs, count, waitMs, mayDeadLetter }: QueueTake,
-  end: AbortController,
+  waitController: AbortController,
 ): Promise<readonly Delivery[]> {
-  if (end.signal.aborted) return []
-  let ended: StratalogError | null = null
+  if (waitController.signal.aborted) return []
+  let closeError: StratalogError | null = null
   const worker = queue.join({
     // The locks are not tied to this worker. The leader reports the jobs as lost when the member's connection ends.
     lockMs,
@@ -376,13 +384,13 @@ async function takeFrom(
     mayHoldOthers: true,
     mayDeadLetter,
     end: (error) => {
-      ended = error
-      end.abort()
+      closeError = error
+      waitController.abort()
     },
   })
   try {
-    const deliveries = await queue.take(worker, count, waitMs, end.signal, new Set(partitions))
-    if (deliveries.length === 0 && ended !== null) throw ended
+    const deliveries = await queue.take(worker, count, waitMs, waitController.signal, new Set(partitions))
+    if (deliveries.length === 0 && closeError !== null) throw closeError
     return deliveries
   } finally {
     queue.leave(worker)

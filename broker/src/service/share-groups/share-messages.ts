@@ -9,7 +9,7 @@ export interface TakeShared {
    * The topics for which the member may not write dead letters. Release 0.2.0 neither sends nor reads this field.
    */
   readonly deadLettersDenied?: readonly string[] | undefined
-  /** See take-cancellation.ts. */
+  /** Identifies the request so that it can be cancelled; see take-cancellation.ts. */
   readonly takeId?: string | undefined
   readonly count: number
   /** The maximum wait for records, which is added to the request's timeout. */

@@ -34,9 +34,9 @@ const JOURNAL_IDLE_MS = 10 * 60_000
 
 interface Journal {
   readonly changes: MetadataChanges
-  position: number
+  nextOffset: number
   /** The records of a command that continues in the next batch. */
-  readonly open: MetadataRecord[]
+  readonly pendingRecords: MetadataRecord[]
 }
 
 export class ChangeLog {
@@ -49,7 +49,7 @@ export class ChangeLog {
     this.#options = options
   }
 
-  /** Lists changes, newest first. Errors: CLUSTER_AUTHORIZATION_FAILED; those of the log. */
+  /** Lists changes, newest first. Errors: CLUSTER_AUTHORIZATION_FAILED; errors from reading the log. */
   async list(context: RequestContext, limit: number): Promise<readonly ClusterChange[]> {
     const { access, events, clock } = this.#options
     access.assertOnCluster(context, 'describe')
@@ -69,32 +69,33 @@ export class ChangeLog {
     const image = (): MetadataImage => controller().image
     const journal = this.#journal ?? {
       changes: new MetadataChanges(image()),
-      position: Math.max(0, image().metadataOffset - LOOKBACK_COUNT),
-      open: [],
+      nextOffset: Math.max(0, image().metadataOffset - LOOKBACK_COUNT),
+      pendingRecords: [],
     }
     this.#journal = journal
-    while (journal.position < image().metadataOffset) {
-      const { chunks, nextOffset } = await controller().readBack(journal.position, READ_BYTES)
+    while (journal.nextOffset < image().metadataOffset) {
+      const { chunks, nextOffset } = await controller().readBack(journal.nextOffset, READ_BYTES)
       for (const chunk of chunks) applyChunk(chunk, journal)
-      if (nextOffset === journal.position) break
-      journal.position = nextOffset
+      if (nextOffset === journal.nextOffset) break
+      journal.nextOffset = nextOffset
       await nextTurn()
     }
-    if (journal.position === image().metadataOffset && journal.open.length === 0) journal.changes.reached(image())
+    if (journal.nextOffset === image().metadataOffset && journal.pendingRecords.length === 0)
+      journal.changes.resetTo(image())
     return journal
   }
 }
 
-function applyChunk(chunk: Buffer, { changes, open, position }: Journal): void {
+function applyChunk(chunk: Buffer, { changes, pendingRecords, nextOffset }: Journal): void {
   for (const batch of iterateBatches(chunk)) {
     for (const { value, offset, timestamp, headers } of decodeBatchSync(chunk, batch.position)) {
-      if (value === null || offset < position) continue
+      if (value === null || offset < nextOffset) continue
       const record = decodeMetadataRecord(value, `the metadata log at offset ${offset}`)
-      open.push(record)
+      pendingRecords.push(record)
       if (record.type !== 'command-executed') continue
       const user = headers.find(({ key }) => key.toString() === USER_HEADER)?.value?.toString() ?? null
-      changes.apply(open, { atMs: timestamp < 0 ? null : timestamp, user })
-      open.length = 0
+      changes.apply(pendingRecords, { atMs: timestamp < 0 ? null : timestamp, user })
+      pendingRecords.length = 0
     }
   }
 }

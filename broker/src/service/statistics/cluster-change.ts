@@ -6,6 +6,7 @@ export interface ClusterChange {
   readonly text: string
   /** Null for automatic changes, and for unauthenticated callers. */
   readonly user: string | null
+  /** The broker, topic or partition that the change concerns. */
   readonly place: { readonly brokerId?: number; readonly topic?: string; readonly partition?: number }
 }
 
@@ -22,7 +23,7 @@ export interface CountedChange extends Omit<ClusterChange, 'text'> {
 
 export class RecentChanges {
   readonly #changes: ClusterChange[] = []
-  #counted: CountedChange | null = null
+  #lastCounted: CountedChange | null = null
 
   /** Oldest first. */
   get all(): readonly ClusterChange[] {
@@ -33,21 +34,21 @@ export class RecentChanges {
     const last = this.#changes.at(-1)
     // Drop duplicates, because setting one password writes two credentials.
     if (last?.text === change.text && last.user === change.user && last.atMs === change.atMs) return
-    this.#counted = null
+    this.#lastCounted = null
     this.#push(change)
   }
 
-  count(change: CountedChange): void {
+  addCounted(change: CountedChange): void {
     const { kind, count, textOf, ...rest } = change
-    const last = this.#counted
+    const last = this.#lastCounted
     if (last === null || last.kind !== kind || last.user !== change.user || change.atMs - last.atMs > MERGE_WINDOW_MS) {
-      this.#counted = change
+      this.#lastCounted = change
       this.#push({ ...rest, text: textOf(count) })
       return
     }
     const sum = last.count + count
     const { atMs, user } = last
-    this.#counted = { ...last, count: sum }
+    this.#lastCounted = { ...last, count: sum }
     this.#changes[this.#changes.length - 1] = { atMs, user, place: {}, text: textOf(sum) }
   }
 

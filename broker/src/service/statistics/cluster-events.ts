@@ -13,7 +13,7 @@ export interface ClusterEventsOptions {
 }
 
 /** Cluster changes are collected for this long before one check, because a broker failure causes thousands. */
-const BATCH_MS = 200
+const CHECK_DELAY_MS = 200
 
 export class ClusterEvents {
   readonly recent: RecentChanges = new RecentChanges()
@@ -23,8 +23,8 @@ export class ClusterEvents {
   /** Brokers that have been reported as lost. */
   readonly #lost = new Set<number>()
   #takeoverCount: number
-  #isDue = false
-  #stop: () => void = () => undefined
+  #isCheckScheduled = false
+  #unsubscribe: () => void = () => undefined
 
   constructor(options: ClusterEventsOptions) {
     this.#options = options
@@ -34,18 +34,18 @@ export class ClusterEvents {
   begin(): void {
     const { cluster, clock } = this.#options
     this.#check()
-    this.#stop = cluster.onChange(() => {
-      if (this.#isDue) return
-      this.#isDue = true
-      clock.schedule(BATCH_MS, () => {
-        this.#isDue = false
+    this.#unsubscribe = cluster.onChange(() => {
+      if (this.#isCheckScheduled) return
+      this.#isCheckScheduled = true
+      clock.schedule(CHECK_DELAY_MS, () => {
+        this.#isCheckScheduled = false
         this.#check()
       })
     })
   }
 
   close(): void {
-    this.#stop()
+    this.#unsubscribe()
   }
 
   #check(): void {
@@ -69,6 +69,6 @@ export class ClusterEvents {
     this.#takeoverCount = cluster.takeoverCount
     if (count === 0) return
     const textOf = (sum: number): string => `${counted(sum, 'partition')} got a new leader`
-    this.recent.count({ kind: 'takeover', count, atMs, user: null, place: {}, textOf })
+    this.recent.addCounted({ kind: 'takeover', count, atMs, user: null, place: {}, textOf })
   }
 }

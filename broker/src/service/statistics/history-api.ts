@@ -9,6 +9,7 @@ import type { History, MinuteHistory, Values } from './history.ts'
 import { NAMED_MINUTES_MAX } from './history-recorder.ts'
 
 export interface HistoryQuery {
+  /** The number of most recent minutes to return. */
   readonly minutes: number
   /** At most one of these three is set. With none, the query covers the whole cluster. */
   readonly brokerId?: number | undefined

@@ -3,7 +3,7 @@
  * groups.
  *
  * ```
- *  minute ends ─> counters, group lag ─> own rings ─> query the other brokers ─> a ring for each
+ *  minute ends ─> counters, group lag ─> local ring buffers ─> query the other brokers ─> one ring buffer per broker
  * ```
  * Every broker keeps the history of all brokers. The history therefore survives the loss of a broker, and survives
  * restarts as long as one broker stays up. It is held only in memory: 40 KB per broker, and at most 2 MB for topics and
@@ -26,26 +26,28 @@ export interface HistoryRecorderOptions
   /** Client traffic, excluding internal topics. */
   readonly traffic: BrokerTraffic
   readonly rates: TrafficRates
+  /** Snapshots the counters as the baseline for the next minute's rates. */
   readonly renewRates: (nowMs: number) => void
   /** The groups that this broker coordinates. */
-  readonly groups: { own(): Promise<readonly GroupProgress[]> }
+  readonly groups: { localProgress(): Promise<readonly GroupProgress[]> }
 }
 
-/** The first columns of both a broker's and a topic's rows. */
+/** Column indexes that broker rows and topic rows share. */
 export const RECORDS_IN = 0
 export const BYTES_IN = 1
 export const BYTES_OUT = 2
-/** A column of a broker's rows. */
+/** Column indexes of broker rows. Each `*_LAG` index is the lag in ms; the next column is the lag in records. */
 export const WRITE_P99_MS = 3
 export const BROKER_LAG = 4
-const BROKER_WIDTH = 6
-/** Columns of a topic's rows: lag as time, then as a record count. */
+const BROKER_COLUMN_COUNT = 6
+/** The index of the lag in ms in topic rows. */
 export const TOPIC_LAG = 3
-/** A column of a group's rows. */
+/** The index of the lag in ms in group rows. */
 export const GROUP_LAG = 0
 
 export const MINUTE_MS = 60_000
 export const BROKER_MINUTES_MAX: number = 24 * 60
+/** The minutes of history kept for each topic and group. */
 export const NAMED_MINUTES_MAX = 60
 /** The delay before peers are queried, so that a broker whose clock is behind can finish its minute first. */
 const PEER_QUERY_DELAY_MS = 5_000
@@ -57,18 +59,18 @@ const GROUPS_MAX = 800
 export class HistoryRecorder {
   readonly #options: HistoryRecorderOptions
   readonly #brokers = new Map<number, MinuteRing>()
-  readonly #named = {
+  readonly #ringsByKind = {
     topics: new MinuteRings({ idle: IDLE_TOPIC, length: NAMED_MINUTES_MAX, countMax: TOPICS_MAX }),
     groups: new MinuteRings({ idle: IDLE_GROUP, length: NAMED_MINUTES_MAX, countMax: GROUPS_MAX }),
   }
-  #acknowledgements: Histogram
+  #ackLatencyBaseline: Histogram
   #hasFetchedAll = false
   #cancelMinute: () => void = () => undefined
   #cancelPeerQuery: () => void = () => undefined
 
   constructor(options: HistoryRecorderOptions) {
     this.#options = options
-    this.#acknowledgements = options.traffic.acknowledgements.copy()
+    this.#ackLatencyBaseline = options.traffic.acknowledgements.copy()
     options.requests.serve(BROKER_MINUTES, ({ fromMinute, all }) => this.#encoded(fromMinute, all))
     options.requests.serve(NAMED_MINUTES, (query) => this.#rowsOf(query))
   }
@@ -100,15 +102,18 @@ export class HistoryRecorder {
     const { clock, traffic, rates, renewRates, groups, brokerId } = this.#options
     const nowMs = clock.monotonicMs()
     const { recordsIn, bytesIn, bytesOut } = rates.since('minute', traffic, nowMs)
-    const p99 = traffic.acknowledgements.since(this.#acknowledgements).quantile(0.99)
+    const p99 = traffic.acknowledgements.since(this.#ackLatencyBaseline).quantile(0.99)
     const topics = this.#activeTopics(nowMs)
-    this.#acknowledgements = traffic.acknowledgements.copy()
+    this.#ackLatencyBaseline = traffic.acknowledgements.copy()
     renewRates(nowMs)
-    const lags = (await nullOnError(groups.own())) ?? []
+    const lags = (await nullOnError(groups.localProgress())) ?? []
     const row = [recordsIn, bytesIn, bytesOut, p99 === null ? null : p99 * 1000, ...worstOf(lags)]
     this.#ringOf(brokerId).put(minute, row)
-    this.#named.topics.put(minute, withLags(topics, lags))
-    this.#named.groups.put(minute, new Map(lags.filter(isActive).map((group) => [group.groupId, worstOf([group])])))
+    this.#ringsByKind.topics.put(minute, withLags(topics, lags))
+    this.#ringsByKind.groups.put(
+      minute,
+      new Map(lags.filter(isActive).map((group) => [group.groupId, worstOf([group])])),
+    )
   }
 
   #activeTopics(nowMs: number): Map<string, Rates> {
@@ -132,8 +137,8 @@ export class HistoryRecorder {
       const fromMinute = all ? oldest : Math.max(oldest, this.#ringOf(id).end)
       const responses = await nullOnError(requests.send(id, BROKER_MINUTES, { fromMinute, all }))
       if (responses !== null) this.#hasFetchedAll = true
-      for (const { brokerId: about, fromMinute: from, rows } of responses ?? []) {
-        const ring = this.#ringOf(about)
+      for (const { brokerId: subjectId, fromMinute: from, rows } of responses ?? []) {
+        const ring = this.#ringOf(subjectId)
         ring.fillFrom(ring.decode(from, rows))
       }
     }
@@ -143,7 +148,7 @@ export class HistoryRecorder {
   #ringOf(brokerId: number): MinuteRing {
     let ring = this.#brokers.get(brokerId)
     if (ring === undefined) {
-      ring = new MinuteRing(BROKER_WIDTH, BROKER_MINUTES_MAX)
+      ring = new MinuteRing(BROKER_COLUMN_COUNT, BROKER_MINUTES_MAX)
       this.#brokers.set(brokerId, ring)
     }
     return ring
@@ -155,7 +160,7 @@ export class HistoryRecorder {
   }
 
   #rowsOf({ kind, names, fromMinute, toMinute }: MinutesQuery): MinuteRow[][] {
-    const rings = this.#named[kind]
+    const rings = this.#ringsByKind[kind]
     const from = Math.max(fromMinute, toMinute - NAMED_MINUTES_MAX)
     return names.map((name) =>
       Array.from({ length: Math.max(0, toMinute - from) }, (_, index) =>
@@ -169,7 +174,7 @@ function isActive({ memberCount, lagRecords }: GroupProgress): boolean {
   return memberCount > 0 || (lagRecords ?? 0) > 0
 }
 
-/** Null if no lag is known. */
+/** The largest lag in ms and in records; null where no lag is known. */
 function worstOf(
   lags: readonly Pick<TopicLag, 'lagMs' | 'lagRecords'>[],
 ): [lagMs: number | null, lagRecords: number | null] {

@@ -71,10 +71,10 @@ test('the cluster is the sum of its brokers, and its lag that of the slowest gro
   const world = new World()
   const [one, two] = [world.start(1), world.start(2)]
   await world.minute()
-  one.traffic.written(600, 6000)
+  one.traffic.recordWrite(600, 6000)
   one.total.acknowledgements.observe(0.004)
-  two.traffic.written(1200, 60)
-  two.traffic.read(120)
+  two.traffic.recordWrite(1200, 60)
+  two.traffic.recordRead(120)
   one.groups.push(progress(30))
   two.groups.push({ ...progress(50), groupId: 'h' })
   await world.minute()
@@ -101,7 +101,7 @@ test('the history of a broker survives its loss, and is restored from its peers 
   const world = new World()
   const [one, two] = [world.start(1), world.start(2)]
   // The first minute has begun ten seconds ago.
-  two.traffic.written(50, 50)
+  two.traffic.recordWrite(50, 50)
   await world.minute()
   world.stop(2, two.recorder)
   await world.minute()

@@ -32,9 +32,9 @@ export interface MinuteHistory {
   readonly recordsIn: Values
   readonly bytesIn: Values
   readonly bytesOut: Values
-  /** The value of the slowest broker. */
+  /** The p99 write latency of the slowest broker. */
   readonly writeP99Ms: Values
-  /** The value of the slowest group. */
+  /** The lag of the group that is furthest behind. */
   readonly lagMs: Values
   readonly lagRecords: Values
 }
@@ -60,14 +60,14 @@ export class History {
 
   /** End of the last minute that can be reported, ms since 1970. */
   get endAtMs(): number {
-    return this.#end() * MINUTE_MS
+    return this.#endMinute() * MINUTE_MS
   }
 
   /** @param brokerId null = the whole cluster. */
   ofBrokers(minuteCount: number, brokerId: number | null): MinuteHistory {
     const { recorder } = this.#options
     const rings = brokerId === null ? [...recorder.brokers.values()] : [recorder.brokers.get(brokerId)]
-    const end = this.#end()
+    const end = this.#endMinute()
     const read = (column: number, combine: (values: Values) => number | null): Values =>
       minutesBefore(end, minuteCount).map((minute) => {
         const value = combine(rings.map((ring) => ring?.at(minute, column) ?? null))
@@ -89,7 +89,7 @@ export class History {
     return await this.#ofNamed('topics', names, minuteCount, (rowsOf, minutes) => {
       const traffic = (column: number): Values =>
         minutes.map((minute, index) =>
-          this.#isPartUnknown(minute, rowsOf(index)) ? null : total(valuesIn(rowsOf(index), column)),
+          this.#isTrafficIncomplete(minute, rowsOf(index)) ? null : total(valuesIn(rowsOf(index), column)),
         )
       return {
         recordsIn: traffic(RECORDS_IN),
@@ -112,7 +112,10 @@ export class History {
     }))
   }
 
-  /** @param read receives a function that returns each broker's row for a minute, given the minute's index. */
+  /**
+   * Queries all brokers for the rows of the named topics or groups, and builds one history per name.
+   * @param read builds a history. Its `rowsOf` returns each broker's row for the minute at an index of `minutes`.
+   */
   async #ofNamed(
     kind: Kind,
     names: readonly string[],
@@ -122,7 +125,7 @@ export class History {
       minutes: readonly number[],
     ) => Omit<MinuteHistory, 'endAtMs' | 'writeP99Ms'>,
   ): Promise<readonly MinuteHistory[]> {
-    const end = this.#end()
+    const end = this.#endMinute()
     const minutes = minutesBefore(end, Math.min(minuteCount, NAMED_MINUTES_MAX))
     const responses = await this.#queryBrokers({ kind, names, fromMinute: minutes[0] ?? end, toMinute: end })
     return names.map((_, name) => {
@@ -141,7 +144,7 @@ export class History {
   }
 
   /** Whether a broker served clients in that minute but did not report which topics. */
-  #isPartUnknown(minute: number, rows: BrokerRows): boolean {
+  #isTrafficIncomplete(minute: number, rows: BrokerRows): boolean {
     for (const [brokerId, ring] of this.#options.recorder.brokers) {
       const known = rows.get(brokerId)?.[RECORDS_IN] ?? null
       if (known === null && hasServed(ring, minute)) return true
@@ -150,7 +153,7 @@ export class History {
   }
 
   /** One past the last minute that every broker has reported. */
-  #end(): number {
+  #endMinute(): number {
     const { recorder, cluster, clock } = this.#options
     const now = Math.floor(clock.nowMs() / MINUTE_MS)
     const isLate = [...cluster.liveness()].some(([id, { isUp }]) => isUp && recorder.brokers.get(id)?.end === now - 1)

@@ -50,7 +50,7 @@ test('a topic created before the first record read has its current name and no o
     changes.recent.all.map(({ text }) => text),
     ['orders: retention.ms → 7', 'orders: segment.ms → 9'],
   )
-  changes.reached(now)
+  changes.resetTo(now)
   changes.apply([{ ...ALTERED, set: { 'retention.ms': '8' } }], { atMs: 3, user: null })
   assert.equal(changes.recent.all.at(-1)!.text, 'orders: retention.ms 7 → 8')
 })

@@ -16,7 +16,8 @@ interface KnownTopic {
   readonly configs: ReadonlyMap<string, string> | null
 }
 
-export interface KnownBefore {
+/** The part of a metadata image that supplies the names and old values of topics and ACLs. */
+export interface BaselineImage {
   readonly topicsById: ReadonlyMap<
     string,
     { readonly name: string; readonly partitions: readonly unknown[]; readonly configs: ReadonlyMap<string, string> }
@@ -36,19 +37,19 @@ export class MetadataChanges {
   readonly recent: RecentChanges = new RecentChanges()
   readonly #topics = new Map<string, KnownTopic>()
   readonly #acls = new Map<string, Acl>()
-  #before: KnownBefore
-  /** Whether `#before` is the state before the next records, rather than the state at the end of the log. */
-  #isExact = false
+  #baseline: BaselineImage
+  /** Whether `#baseline` is the state before the next records, rather than the state at the end of the log. */
+  #isBaselineExact = false
 
-  /** @param now the state at the end of the log. It supplies names whose defining records are no longer read. */
-  constructor(now: KnownBefore) {
-    this.#before = now
+  /** @param current the state at the end of the log. It supplies names defined before the first record read. */
+  constructor(current: BaselineImage) {
+    this.#baseline = current
   }
 
   /** Replaces the state derived from the records so far with `image`, which includes all of them. */
-  reached(image: KnownBefore): void {
-    this.#before = image
-    this.#isExact = true
+  resetTo(image: BaselineImage): void {
+    this.#baseline = image
+    this.#isBaselineExact = true
     this.#topics.clear()
     this.#acls.clear()
   }
@@ -56,7 +57,9 @@ export class MetadataChanges {
   /** Applies the records of one command. */
   apply(records: readonly MetadataRecord[], { atMs, user }: Origin): void {
     for (const record of records) {
-      const texts = isSecurityRecord(record) ? this.#security(record) : this.#describe(record, { atMs, user })
+      const texts = isSecurityRecord(record)
+        ? this.#describeSecurityChange(record)
+        : this.#describe(record, { atMs, user })
       if (atMs === null) continue
       for (const [text, place = {}] of texts) this.recent.add({ atMs, user, text, place })
     }
@@ -68,7 +71,7 @@ export class MetadataChanges {
       case 'topic-deleted':
       case 'topic-config-changed':
       case 'partitions-added':
-        return this.#topic(record)
+        return this.#describeTopicChange(record)
       case 'cluster-founded':
         return [['The cluster was founded']]
       case 'feature-level-raised':
@@ -93,7 +96,7 @@ export class MetadataChanges {
       case 'partition-reassigned':
       case 'reassignment-cancelled':
       case 'replica-renewed':
-        if (atMs !== null) this.#count(record, atMs, user)
+        if (atMs !== null) this.#addPartitionChange(record, atMs, user)
         return []
       case 'broker-settings-changed':
         return [settingsText(record)]
@@ -111,14 +114,14 @@ export class MetadataChanges {
     }
   }
 
-  #count(
+  #addPartitionChange(
     { type, topicId, partition }: RecordOf<'partition-reassigned' | 'reassignment-cancelled' | 'replica-renewed'>,
     atMs: number,
     user: string | null,
   ): void {
-    const topic = this.#known(topicId)?.name
+    const topic = this.#topicState(topicId)?.name
     const place = topic === undefined ? {} : { topic, partition }
-    this.recent.count({
+    this.recent.addCounted({
       kind: type,
       count: 1,
       atMs,
@@ -139,7 +142,7 @@ export class MetadataChanges {
     })
   }
 
-  #topic(
+  #describeTopicChange(
     record: RecordOf<'topic-created' | 'topic-deleted' | 'topic-config-changed' | 'partitions-added'>,
   ): readonly ChangeText[] {
     const { topicId } = record
@@ -148,7 +151,7 @@ export class MetadataChanges {
       this.#topics.set(topicId, { name, partitionCount: partitions.length, configs: new Map(Object.entries(configs)) })
       return [[`${name}: created with ${counted(partitions.length, 'partition')}`, { topic: name }]]
     }
-    const known = this.#known(topicId) ?? { name: `topic ${topicId}`, partitionCount: 0, configs: null }
+    const known = this.#topicState(topicId) ?? { name: `topic ${topicId}`, partitionCount: 0, configs: null }
     const { name, partitionCount, configs } = known
     const place = { topic: name }
     switch (record.type) {
@@ -178,17 +181,17 @@ export class MetadataChanges {
     }
   }
 
-  #known(topicId: string): KnownTopic | undefined {
-    const learnt = this.#topics.get(topicId)
-    const before = this.#before.topicsById.get(topicId)
-    if (learnt !== undefined || before === undefined) return learnt
+  #topicState(topicId: string): KnownTopic | undefined {
+    const fromRecords = this.#topics.get(topicId)
+    const before = this.#baseline.topicsById.get(topicId)
+    if (fromRecords !== undefined || before === undefined) return fromRecords
     const { name, partitions, configs } = before
-    return this.#isExact
+    return this.#isBaselineExact
       ? { name, partitionCount: partitions.length, configs }
       : { name, partitionCount: 0, configs: null }
   }
 
-  #security(record: SecurityRecord): readonly ChangeText[] {
+  #describeSecurityChange(record: SecurityRecord): readonly ChangeText[] {
     switch (record.type) {
       case 'credential-set':
         return [[`User ${record.user}: password set`]]
@@ -198,7 +201,7 @@ export class MetadataChanges {
         this.#acls.set(record.id, record)
         return [[`ACL added: ${aclText(record)}`]]
       case 'acl-removed': {
-        const acl = this.#acls.get(record.id) ?? this.#before.security.acls.get(record.id)
+        const acl = this.#acls.get(record.id) ?? this.#baseline.security.acls.get(record.id)
         return [[acl === undefined ? 'An ACL was removed' : `ACL removed: ${aclText(acl)}`]]
       }
       case 'quota-set':

@@ -9,6 +9,7 @@ export interface MinuteRingsOptions {
   readonly idle: MinuteRow
   /** The number of minutes in each ring. */
   readonly length: number
+  /** The maximum number of rings. */
   readonly countMax: number
 }
 
@@ -52,8 +53,8 @@ export class MinuteRings {
       ring.put(minute, idle)
       if (isIdle(ring, idle)) this.#rings.delete(name)
     }
-    const shown = this.#withinLimit(rows)
-    for (const [name, row] of shown) {
+    const kept = this.#withinLimit(rows)
+    for (const [name, row] of kept) {
       const ring = this.#rings.get(name) ?? new MinuteRing(idle.length, length)
       if (ring.end === 0) {
         for (let earlier = Math.max(this.#idleFrom, minute - length + 1); earlier < minute; earlier++) {
@@ -64,7 +65,7 @@ export class MinuteRings {
       this.#rings.set(name, ring)
     }
     this.#end = minute + 1
-    if (shown.size < rows.size) this.#idleFrom = this.#end
+    if (kept.size < rows.size) this.#idleFrom = this.#end
   }
 
   /** Selects the rows that get a ring, and evicts other rings for them. */
@@ -73,12 +74,12 @@ export class MinuteRings {
     const isNew = ([name]: readonly [string, MinuteRow]): boolean => !this.#rings.has(name)
     if (this.#rings.size + [...rows].filter(isNew).length <= countMax) return rows
     const largest = [...rows].sort(([, a], [, b]) => greatest(b) - greatest(a)).slice(0, countMax)
-    const shown = new Map(largest)
+    const kept = new Map(largest)
     for (const name of this.#rings.keys()) {
-      if (!shown.has(name)) this.#rings.delete(name)
+      if (!kept.has(name)) this.#rings.delete(name)
     }
     this.#idleFrom = this.#end
-    return shown
+    return kept
   }
 }
 

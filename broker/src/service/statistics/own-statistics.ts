@@ -26,7 +26,7 @@ export interface OwnStatisticsOptions extends Pick<BrokerContext, 'registry' | '
   readonly topicDefaults: TopicDefaults
 }
 
-/** Cache lifetime, because all brokers may send requests at the same time. */
+/** How long the topic statistics are cached. The cache helps because all brokers may request them at the same time. */
 const CACHE_TTL_MS = 2_000
 
 export class OwnStatistics {

@@ -148,7 +148,7 @@ export function rowOf({ recordsIn, bytesIn, bytesOut }: Rates): RateRow {
   return [rounded(recordsIn), rounded(bytesIn), rounded(bytesOut)]
 }
 
-/** Four digits are precise enough for display. */
+/** Rounds to four significant digits, which is precise enough for display. */
 export function rounded(rate: number): number {
   return rate === 0 ? 0 : Number(rate.toPrecision(4))
 }

@@ -43,6 +43,7 @@ interface ClusterStatistics {
   readonly brokers: ReadonlyMap<number, BrokerStatistics | null>
   /** By topic id. */
   readonly topics: ReadonlyMap<string, TopicSum>
+  /** Whether every live broker responded. */
   readonly isComplete: boolean
 }
 
@@ -60,9 +61,9 @@ const EMPTY_SUM: TopicSum = { leaderCount: 0, logBytes: 0, faultyCount: 0, rates
 export class Statistics {
   readonly own: OwnStatistics
   readonly #options: StatisticsOptions
-  #gathered: ClusterStatistics | null = null
+  #cached: ClusterStatistics | null = null
   #isStale = false
-  #gathering: Promise<ClusterStatistics> | null = null
+  #pendingRefresh: Promise<ClusterStatistics> | null = null
 
   constructor(options: StatisticsOptions) {
     this.#options = options
@@ -94,7 +95,9 @@ export class Statistics {
   /** The client traffic of each live broker; null if it does not report. May be a few seconds old. */
   async brokers(): Promise<ReadonlyMap<number, Rates | null>> {
     const { brokers } = await this.#gather()
-    return new Map(Array.from(brokers, ([id, figures]) => [id, figures === null ? null : ratesOf(figures.rates)]))
+    return new Map(
+      Array.from(brokers, ([id, statistics]) => [id, statistics === null ? null : ratesOf(statistics.rates)]),
+    )
   }
 
   /** Rates by partition; null where a broker that may know them does not respond. */
@@ -140,32 +143,32 @@ export class Statistics {
   }
 
   async #gather(): Promise<ClusterStatistics> {
-    if (this.#gathered === null || this.#isStale) {
-      this.#gathering ??= this.#refresh().finally(() => {
-        this.#gathering = null
+    if (this.#cached === null || this.#isStale) {
+      this.#pendingRefresh ??= this.#refresh().finally(() => {
+        this.#pendingRefresh = null
       })
     }
-    return this.#gathered ?? (await this.#gathering!)
+    return this.#cached ?? (await this.#pendingRefresh!)
   }
 
   async #refresh(): Promise<ClusterStatistics> {
     const { clock } = this.#options
     const gathered = summed(await this.#queryAll(TOPIC_STATISTICS, null))
-    const ifLast = (act: () => void) => () => {
-      if (this.#gathered === gathered) act()
+    const ifStillCurrent = (act: () => void) => () => {
+      if (this.#cached === gathered) act()
     }
-    this.#gathered = gathered
+    this.#cached = gathered
     this.#isStale = false
     clock.schedule(
       REFRESH_MS,
-      ifLast(() => {
+      ifStillCurrent(() => {
         this.#isStale = true
       }),
     )
     clock.schedule(
       EVICTION_MS,
-      ifLast(() => {
-        this.#gathered = null
+      ifStillCurrent(() => {
+        this.#cached = null
       }),
     )
     return gathered
@@ -186,9 +189,10 @@ export class Statistics {
 function summed(brokers: ReadonlyMap<number, BrokerStatistics | null>): ClusterStatistics {
   const topics = new Map<string, TopicSum>()
   let isComplete = true
-  for (const figures of brokers.values()) {
-    if (figures === null) isComplete = false
-    for (const [topicId, leaderCount, logBytes, faultyCount, recordsIn, bytesIn, bytesOut] of figures?.topics ?? []) {
+  for (const statistics of brokers.values()) {
+    if (statistics === null) isComplete = false
+    for (const [topicId, leaderCount, logBytes, faultyCount, recordsIn, bytesIn, bytesOut] of statistics?.topics ??
+      []) {
       const known = topics.get(topicId)
       const rates = { recordsIn, bytesIn, bytesOut }
       if (known === undefined) {

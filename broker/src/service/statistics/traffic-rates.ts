@@ -23,6 +23,7 @@ export type Mark = 'minute' | 'recent'
 
 export const NO_TRAFFIC: Rates = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
 
+/** Where each mark's three values start in `SampledCounts.samples`. */
 const MARK_INDEXES: Readonly<Record<Mark, number>> = { minute: 0, recent: 3 }
 const MARKED_VALUE_COUNT = 6
 /** Rates over a shorter span would be noisy. */
@@ -31,7 +32,7 @@ const SPAN_MS_MIN = 2_000
 const RECENT_MS = 5_000
 
 export class TrafficRates {
-  /** Monotonic times. */
+  /** When each mark was set, on the monotonic clock. */
   readonly #markedMs: Record<Mark, number>
 
   /** @param nowMs the monotonic time at which all counters are 0. */
@@ -47,14 +48,14 @@ export class TrafficRates {
   }
 
   since(mark: Mark, counts: SampledCounts, nowMs: number): Rates {
-    const { recordsIn, bytesIn, bytesOut, marks } = counts
+    const { recordsIn, bytesIn, bytesOut, samples } = counts
     if (recordsIn === 0 && bytesOut === 0) return NO_TRAFFIC
     const at = MARK_INDEXES[mark]
     const seconds = Math.max(0.001, (nowMs - this.#markedMs[mark]) / 1000)
     return {
-      recordsIn: (recordsIn - (marks?.[at] ?? 0)) / seconds,
-      bytesIn: (bytesIn - (marks?.[at + 1] ?? 0)) / seconds,
-      bytesOut: (bytesOut - (marks?.[at + 2] ?? 0)) / seconds,
+      recordsIn: (recordsIn - (samples?.[at] ?? 0)) / seconds,
+      bytesIn: (bytesIn - (samples?.[at + 1] ?? 0)) / seconds,
+      bytesOut: (bytesOut - (samples?.[at + 2] ?? 0)) / seconds,
     }
   }
 
@@ -69,10 +70,10 @@ export class TrafficRates {
     for (const counts of all) {
       const { recordsIn, bytesIn, bytesOut } = counts
       if (recordsIn === 0 && bytesOut === 0) continue
-      counts.marks ??= new Array<number>(MARKED_VALUE_COUNT).fill(0)
-      counts.marks[at] = recordsIn
-      counts.marks[at + 1] = bytesIn
-      counts.marks[at + 2] = bytesOut
+      counts.samples ??= new Array<number>(MARKED_VALUE_COUNT).fill(0)
+      counts.samples[at] = recordsIn
+      counts.samples[at + 1] = bytesIn
+      counts.samples[at + 2] = bytesOut
     }
     this.#markedMs[mark] = nowMs
   }

@@ -49,7 +49,7 @@ export class PartitionList {
   }
 
   /** Errors: as for {@link list}. */
-  async one(context: RequestContext, topic: string, partition: number): Promise<InspectedPartition> {
+  async inspect(context: RequestContext, topic: string, partition: number): Promise<InspectedPartition> {
     const { lookup, statistics } = this.#options
     const partitions = await this.list(context, topic)
     const { topicId } = await lookup.partition(topic, partition)
@@ -67,7 +67,7 @@ export class PartitionList {
 
 /**
  * The leader history. The current leader may have written nothing yet.
- * @param end the log end offset.
+ * @param end the start offset to report for the current leader in that case.
  */
 function leadersOf(log: LeaderLog & PartitionLeader, end: number): InspectedPartition['leaders'] {
   const { leaderId, leaderEpoch, leaderSinceMs, leaders } = log

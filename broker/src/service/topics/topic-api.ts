@@ -25,7 +25,7 @@ import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
 import { userOf } from '../user-of.ts'
 import type { TopicLookup } from './topic-lookup.ts'
-import { refusalById } from './topic-names.ts'
+import { authorizationErrorById } from './topic-names.ts'
 
 export interface CreateTopic {
   readonly name: string
@@ -142,7 +142,7 @@ export class TopicApi {
   readonly #options: TopicApiOptions
   readonly #watchers = new Set<() => void>()
   #stopWatching: ReadonlyArray<() => void> = []
-  #isNotifying = false
+  #isNotificationScheduled = false
   #lastLeadershipHash = 0
   /** When watchers were last notified, as `Clock.monotonicMs`. */
   #notifiedMs = Number.NEGATIVE_INFINITY
@@ -155,26 +155,26 @@ export class TopicApi {
   async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
     const { controller, access, defaultPartitionCount, quotas } = this.#options
     const { name, assignments, validateOnly, commandId } = request
-    const refusal = access.refusalUnlessAny(context, creationPermissions(name))
-    if (refusal !== null) throw refusal
+    const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
+    if (authorizationError !== null) throw authorizationError
     const replicationFactor = request.replicationFactor ?? assignments?.[0]?.length ?? this.defaultReplicationFactor()
     const command = {
       name,
       partitionCount: request.partitionCount ?? assignments?.length ?? current(defaultPartitionCount),
       replicationFactor,
-      configs: this.#storable({ set: request.configs, unset: [] }, replicationFactor).set,
+      configs: this.#toStorableChange({ set: request.configs, unset: [] }, replicationFactor).set,
       assignments,
     }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.configs)
-    const newCount = validateOnly ? 0 : command.partitionCount
+    const newPartitionCount = validateOnly ? 0 : command.partitionCount
     const create = (): Promise<TopicImage> =>
       this.#changeAs(context, () => controller().createTopic(command, validateOnly, commandId))
-    const topic = await quotas.change(context, newCount, create)
+    const topic = await quotas.change(context, newPartitionCount, create)
     if (!validateOnly) await this.#waitForLeaders(topic)
     return this.#describeTopic(context, topic)
   }
 
-  /** Creates a topic for the broker's own use, unless it exists. Errors: those of the controller. */
+  /** Creates a topic for the broker's own use, unless it exists. Errors: controller errors. */
   async ensure(name: string, partitionCount: number, configs: ReadonlyMap<string, string>): Promise<void> {
     const replicationFactor = this.defaultReplicationFactor()
     const command = { name, partitionCount, replicationFactor, configs }
@@ -189,12 +189,12 @@ export class TopicApi {
     const { name, partitionCount, validateOnly, commandId, assignments } = request
     const { controller, access, quotas } = this.#options
     access.assert(context, 'alter', 'topic', name)
-    const newCount = validateOnly ? 0 : Math.max(0, partitionCount - this.#partitionCount(name))
+    const newPartitionCount = validateOnly ? 0 : Math.max(0, partitionCount - this.#partitionCount(name))
     const add = (): Promise<TopicImage> =>
       this.#changeAs(context, () =>
         controller().addPartitions(name, partitionCount, validateOnly, commandId, assignments),
       )
-    const topic = await quotas.change(context, newCount, add)
+    const topic = await quotas.change(context, newPartitionCount, add)
     if (!validateOnly) await this.#waitForLeaders(topic)
     return this.#describeTopic(context, topic)
   }
@@ -227,8 +227,8 @@ export class TopicApi {
     const { access, lookup, controller, quotas } = this.#options
     const { name, partitions } = await lookup.topicOfId(topicId)
     if (access.allows(context, 'describe', 'topic', name)) access.assert(context, 'delete', 'topic', name)
-    const refusal = refusalById(access, context, 'delete', { name, topicId })
-    if (refusal !== null) throw refusal
+    const authorizationError = authorizationErrorById(access, context, 'delete', { name, topicId })
+    if (authorizationError !== null) throw authorizationError
     const remove = () => this.#changeAs(context, () => controller().deleteTopic(name, '', topicId))
     await quotas.change(context, partitions.length, remove)
     return { name }
@@ -239,7 +239,7 @@ export class TopicApi {
     const { access, lookup } = this.#options
     access.assert(context, 'alter-configs', 'topic', name)
     const { partitions } = await lookup.topic(name)
-    const command = { name, ...this.#storable(request, partitions[0]!.replicas.length) }
+    const command = { name, ...this.#toStorableChange(request, partitions[0]!.replicas.length) }
     this.#options.deadLetterAccess.assertConfigurable(context, name, command.set)
     const { controller } = this.#options
     const alter = () => controller().alterTopicConfig(command, validateOnly, commandId)
@@ -248,7 +248,7 @@ export class TopicApi {
     return access.allows(context, 'describe', 'topic', name) ? description : { ...description, partitions: [] }
   }
 
-  #storable(change: Pick<AlterTopicConfig, 'set' | 'unset'>, replicationFactor: number): StorableChange {
+  #toStorableChange(change: Pick<AlterTopicConfig, 'set' | 'unset'>, replicationFactor: number): StorableChange {
     const gate = featureGate(() => this.#options.controller().image.featureLevel)
     return storableChange(change, gate, quorumOf(replicationFactor))
   }
@@ -290,15 +290,17 @@ export class TopicApi {
     const wanted = partitions.length === 0 ? null : new Set(partitions)
     const describe = (name: string): TopicDescription => {
       const topic = findTopic(image, name)
-      return topic instanceof StratalogError ? unknownTopic(name, topic) : this.#describeTopic(context, topic, wanted)
+      return topic instanceof StratalogError
+        ? failedDescription(name, topic)
+        : this.#describeTopic(context, topic, wanted)
     }
     return {
       topics:
         names.length === 0
           ? all().map(describe)
           : names.map((name) => {
-              const refusal = authorizer.authorizationError(name)
-              return refusal === null ? describe(name) : unknownTopic(name, refusal)
+              const authorizationError = authorizer.authorizationError(name)
+              return authorizationError === null ? describe(name) : failedDescription(name, authorizationError)
             }),
       brokers: addresses.endpoints(context),
       clusterId: image.clusterId ?? '',
@@ -327,11 +329,11 @@ export class TopicApi {
   }
 
   #notify(): void {
-    if (this.#isNotifying) return
-    this.#isNotifying = true
+    if (this.#isNotificationScheduled) return
+    this.#isNotificationScheduled = true
     const { clock } = this.#options
     const notify = (): void => {
-      this.#isNotifying = false
+      this.#isNotificationScheduled = false
       this.#notifiedMs = clock.monotonicMs()
       for (const onChange of this.#watchers) onChange()
     }
@@ -394,13 +396,13 @@ export class TopicApi {
   /** Reveals that a topic does not exist only to a caller with Describe on it. */
   async #assertDeletable(context: RequestContext, name: string): Promise<void> {
     const { access, lookup } = this.#options
-    const refusal = access.authorizationError(context, 'delete', 'topic', name)
+    const authorizationError = access.authorizationError(context, 'delete', 'topic', name)
     if (!access.allows(context, 'describe', 'topic', name)) {
-      throw refusal ?? access.authorizationError(context, 'describe', 'topic', name)!
+      throw authorizationError ?? access.authorizationError(context, 'describe', 'topic', name)!
     }
-    if (refusal === null) return
+    if (authorizationError === null) return
     await lookup.topic(name)
-    throw refusal
+    throw authorizationError
   }
 
   /** @param wanted partitions; null = all. */
@@ -447,7 +449,7 @@ export class TopicApi {
     }
   }
 
-  /** Null while another broker leads the partition, because this broker then need not serve it. */
+  /** Why this broker cannot serve the partition, or null. Always null while another broker leads the partition. */
   #servingError({ leaderId }: PartitionLeader, replica: Partition | StratalogError): StratalogError | null {
     const { brokerId, errors } = this.#options
     if (leaderId !== null && leaderId !== brokerId) return null
@@ -477,6 +479,6 @@ function logOf(partition: Partition): LogDescription {
   return { logStartOffset, visibleEnd, highWatermark, logBytes, segmentCount: inspection.segmentCount }
 }
 
-function unknownTopic(name: string, error: StratalogError): TopicDescription {
+function failedDescription(name: string, error: StratalogError): TopicDescription {
   return { name, topicId: Buffer.alloc(0), error, partitions: [], configs: {}, replicationFactor: 0, internal: false }
 }

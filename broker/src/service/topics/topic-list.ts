@@ -29,6 +29,7 @@ export interface TopicQuery {
   readonly includeInternal: boolean
 }
 
+/** A consumer group that reads a topic. */
 export interface TopicReader {
   readonly group: string
   readonly lagMs: number | null
@@ -46,7 +47,7 @@ export interface ListedTopic extends TopicStatistics {
   readonly retentionMs: number | null
   /** Empty if the caller lacks DescribeConfigs, in which case `retentionMs` is null. */
   readonly cleanupPolicy: string
-  /** By name. */
+  /** The groups that read the topic, sorted by name. */
   readonly groups: readonly TopicReader[]
 }
 
@@ -106,12 +107,12 @@ export class TopicList {
       .sort((a, b) => (a.name < b.name ? -1 : 1))
     const page = <Item>(items: readonly Item[]): readonly Item[] => items.slice(offset, offset + limit)
     const topics =
-      order === 'name' ? page(matching).map(describe) : page(sorted(matching.map(describe), SORT_KEYS[order]))
+      order === 'name' ? page(matching).map(describe) : page(sortedDescending(matching.map(describe), SORT_KEYS[order]))
     return { total: visible.length, matching: matching.length, topics }
   }
 
   /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
-  async one(context: RequestContext, name: string): Promise<ListedTopic> {
+  async describe(context: RequestContext, name: string): Promise<ListedTopic> {
     const { access, lookup } = this.#options
     access.assert(context, 'describe', 'topic', name)
     const topic = await lookup.topic(name)
@@ -119,7 +120,7 @@ export class TopicList {
   }
 
   /** Describes a topic that the caller has just created or changed, possibly in a dry run. */
-  async changed(context: RequestContext, topic: TopicDescription): Promise<ListedTopic> {
+  async describeChanged(context: RequestContext, topic: TopicDescription): Promise<ListedTopic> {
     const { name, topicId, partitions, configs, replicationFactor } = topic
     const settings = new Map(Object.entries(configs))
     const replicas = Array.from({ length: replicationFactor })
@@ -178,7 +179,7 @@ export class TopicList {
 }
 
 /** A stable sort in descending order. */
-export function sorted<Item>(items: readonly Item[], keyOf: (item: Item) => number | null): readonly Item[] {
+export function sortedDescending<Item>(items: readonly Item[], keyOf: (item: Item) => number | null): readonly Item[] {
   const keyed = items.map((item) => ({ item, key: keyOf(item) ?? Number.NEGATIVE_INFINITY }))
   return keyed.sort((a, b) => (a.key === b.key ? 0 : b.key - a.key)).map(({ item }) => item)
 }

@@ -18,7 +18,7 @@ import type { BrokerAddresses, BrokerEndpoint } from '../cluster/broker-addresse
 import type { RequestContext } from '../request-context.ts'
 import type { TopicApi } from './topic-api.ts'
 import { type TopicLookup, unknownTopicId } from './topic-lookup.ts'
-import { refusalById } from './topic-names.ts'
+import { authorizationErrorById } from './topic-names.ts'
 
 export interface LocatedPartition extends PartitionLeader {
   readonly partition: number
@@ -110,7 +110,7 @@ export class TopicLocator {
 
   /**
    * Returns one result per reference, in order. Per-topic errors: TOPIC_AUTHORIZATION_FAILED, whether it exists or not;
-   * UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_TOPIC; those of its creation.
+   * UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_TOPIC; errors from creating the topic.
    * @param mayCreate whether the client wants topics that do not exist to be created.
    */
   async find(
@@ -119,20 +119,20 @@ export class TopicLocator {
     mayCreate: boolean,
   ): Promise<(LocatedTopic | StratalogError)[]> {
     const { access, lookup, createsTopics, cluster } = this.#options
-    const refusals = references.map((reference) =>
+    const authorizationErrors = references.map((reference) =>
       'name' in reference ? access.authorizationError(context, 'describe', 'topic', reference.name) : null,
     )
-    const allowed = references.filter((_, index) => refusals[index] === null)
+    const allowed = references.filter((_, index) => authorizationErrors[index] === null)
     if (allowed.some((reference) => this.#topic(reference) instanceof StratalogError)) await lookup.catchUp()
     const failures = mayCreate && current(createsTopics) ? await this.#createMissing(context, allowed) : null
     const liveness = cluster.liveness()
     return references.map((reference, index) => {
-      const refusal = refusals[index]!
-      if (refusal !== null) return refusal
+      const authorizationError = authorizationErrors[index]!
+      if (authorizationError !== null) return authorizationError
       const topic = this.#topic(reference)
       if (!(topic instanceof StratalogError)) {
-        const refusalOfId = 'name' in reference ? null : refusalById(access, context, 'describe', topic)
-        return refusalOfId ?? this.#locate(topic, liveness)
+        const errorById = 'name' in reference ? null : authorizationErrorById(access, context, 'describe', topic)
+        return errorById ?? this.#locate(topic, liveness)
       }
       return ('name' in reference ? failures?.get(reference.name) : null) ?? topic
     })
@@ -198,13 +198,13 @@ export class TopicLocator {
     })
     if (missing.length === 0) return failures
     const { access, clock } = this.#options
-    const { promise: isTimeUp, resolve } = withResolvers<void>()
+    const { promise: timeout, resolve } = withResolvers<void>()
     const cancel = clock.schedule(CREATION_WAIT_MS, resolve)
     const creations = missing.map(async (name) => {
       try {
         // Authorize each caller, because it may join a creation that another caller started.
-        const refusal = access.refusalUnlessAny(context, creationPermissions(name))
-        if (refusal !== null) throw refusal
+        const authorizationError = access.authorizationErrorUnlessAny(context, creationPermissions(name))
+        if (authorizationError !== null) throw authorizationError
         await this.#create(context, name)
       } catch (error) {
         if (!isStratalogError(error)) throw error
@@ -212,7 +212,7 @@ export class TopicLocator {
       }
     })
     try {
-      await Promise.race([isTimeUp, Promise.all(creations)])
+      await Promise.race([timeout, Promise.all(creations)])
     } finally {
       cancel()
     }
@@ -221,8 +221,8 @@ export class TopicLocator {
 
   /** Creates a topic. Concurrent callers share one request. */
   #create(context: RequestContext, name: string): Promise<void> {
-    const present = this.#creating.get(name)
-    if (present !== undefined) return present
+    const inFlight = this.#creating.get(name)
+    if (inFlight !== undefined) return inFlight
     const creation = this.#createNow(context, name).finally(() => this.#creating.delete(name))
     this.#creating.set(name, creation)
     return creation

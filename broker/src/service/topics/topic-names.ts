@@ -19,27 +19,27 @@ export class TopicNames {
   }
 
   /**
-   * Returns the name or an error: UNKNOWN_TOPIC_ID, because this broker may not know the topic yet;
+   * Returns the name or an error: UNKNOWN_TOPIC_ID, which may also mean that this broker does not know the topic yet;
    * TOPIC_AUTHORIZATION_FAILED, which does not reveal the name.
    * @param topicId 32 hexadecimal digits.
    */
   of(context: RequestContext, operation: TopicOperation, topicId: string): string | StratalogError {
     const name = this.#image().topicsById.get(topicId)?.name
     if (name === undefined) return unknownTopicId(topicId)
-    return refusalById(this.#access, context, operation, { name, topicId }) ?? name
+    return authorizationErrorById(this.#access, context, operation, { name, topicId }) ?? name
   }
 
   /**
    * Resolves an id without authorization, for the broker's own cleanup after a client has lost access. Null for an
    * unknown id.
    */
-  unchecked(topicId: string): string | null {
+  nameWithoutAuthorization(topicId: string): string | null {
     return this.#image().topicsById.get(topicId)?.name ?? null
   }
 }
 
 /** Returns an error if the caller may not perform the operation on a topic that it identified by id; otherwise null. */
-export function refusalById(
+export function authorizationErrorById(
   access: AccessControl,
   context: RequestContext,
   operation: TopicOperation,

@@ -21,6 +21,7 @@ export interface TopicSetting {
   readonly source: TopicConfigSource
   /** The value that applies unless the topic overrides it. */
   readonly inherited: string
+  /** The setting's documentation. */
   readonly text: string
   readonly type: TopicConfigKey['type']['kind']
   /** Null for none. */
@@ -69,7 +70,7 @@ export class TopicSettings {
     return settingsOf((await lookup.topic(name)).configs, topicDefaults)
   }
 
-  /** Errors: those of TopicApi.alterConfig. */
+  /** Errors: as for TopicApi.alterConfig. */
   async change(context: RequestContext, change: AlterTopicConfig): Promise<SettingsChange> {
     const { access, lookup, topics, statistics, topicDefaults } = this.#options
     const { name, set, unset } = change
@@ -100,6 +101,6 @@ export function settingsOf(configs: ReadonlyMap<string, string>, topicDefaults: 
       choices: type.choices,
     }
   })
-  const isOwn = ({ source }: TopicSetting): boolean => source === 'topic'
-  return [...settings.filter(isOwn), ...settings.filter((setting) => !isOwn(setting))]
+  const isOverride = ({ source }: TopicSetting): boolean => source === 'topic'
+  return [...settings.filter(isOverride), ...settings.filter((setting) => !isOverride(setting))]
 }

@@ -35,18 +35,18 @@ export interface TransactionalBatch {
    * Whether the client is pre-KIP-890 and keeps one epoch for all transactions. Its batch is rewritten with the
    * internal transaction id.
    */
-  readonly isOlder: boolean
+  readonly isTransactionV1: boolean
 }
 
 /** Size of a batch header that includes the producer fields. */
 const HEADER_BYTES = 61
 /** Maximum time that a batch waits for the previous transaction's marker. */
 const MARKER_WAIT_MS_MAX = 1000
-const POLL_MS = 1
+const FIRST_POLL_MS = 1
 const SEQUENCE_MODULUS = 2 ** 31
 
 /** Per-connection state. */
-interface Gate {
+interface ConnectionState {
   readonly order: OrderedResults
   /** The last pending id translation of each partition. Translations are chained so that they run in batch order. */
   readonly translations: Map<string, Promise<unknown>>
@@ -54,7 +54,7 @@ interface Gate {
 
 export class BatchGate {
   readonly #options: BatchGateOptions
-  readonly #gates = new WeakMap<ClientConnection, Gate>()
+  readonly #gates = new WeakMap<ClientConnection, ConnectionState>()
 
   constructor(options: BatchGateOptions) {
     this.#options = options
@@ -62,32 +62,32 @@ export class BatchGate {
 
   /**
    * Holds a batch until it may be appended.
-   * @param take called once, synchronously or later, with an error or with null if the batch may be appended now.
+   * @param onDecided called once, synchronously or later, with an error or with null if the batch may be appended now.
    */
-  pass(context: RequestContext, batch: TransactionalBatch, take: (refusal: StratalogError | null) => void): void {
+  pass(context: RequestContext, batch: TransactionalBatch, onDecided: (error: StratalogError | null) => void): void {
     const { connection } = context
     const { produceBudget } = connection
     const { length } = batch.batch
     const gate = this.#gates.get(connection) ?? { order: new OrderedResults(), translations: new Map() }
     this.#gates.set(connection, gate)
     produceBudget.acquire(length)
-    gate.order.deliver(this.#admit(context, gate, batch), (refusal) => {
+    gate.order.deliver(this.#admit(context, gate, batch), (error) => {
       produceBudget.release(length)
-      take(refusal)
+      onDecided(error)
     })
   }
 
   #admit(
     context: RequestContext,
-    gate: Gate,
-    { transactionalId, topic, partition, batch, isOlder }: TransactionalBatch,
+    gate: ConnectionState,
+    { transactionalId, topic, partition, batch, isTransactionV1 }: TransactionalBatch,
   ): StratalogError | null | Promise<StratalogError | null> {
     const { access, image, joins } = this.#options
     if (isInternalTopic(topic)) return internalTopicError(topic)
-    const refusal =
+    const error =
       access.authorizationError(context, 'write', 'transactional-id', transactionalId) ??
       access.authorizationError(context, 'write', 'topic', topic)
-    if (refusal !== null) return refusal
+    if (error !== null) return error
     const found = findTopic(image(), topic)
     if (isStratalogError(found)) return found
     const partitionImage = findPartition(found, partition)
@@ -96,19 +96,25 @@ export class BatchGate {
     if (producerId === null) return new StratalogError('INVALID_RECORD', 'a transactional batch has no producer id')
     const transaction = { producerId, producerEpoch: producerEpochOf(batch, 0)! }
     const participant = { kind: 'partition', topicId: found.topicId, partition } as const
-    if (isOlder) {
+    if (isTransactionV1) {
       const translated = this.#translateNext(
         gate,
         { transactionalId, transaction, participant, baseSequence: 0 },
         batch,
       )
-      return translated.then((named) => (isStratalogError(named) ? named : this.#awaitMarker(topic, partition, named)))
+      return translated.then((internalId) =>
+        isStratalogError(internalId) ? internalId : this.#awaitMarker(topic, partition, internalId),
+      )
     }
     const joined = joins.join(transactionalId, transaction, participant)
     return joined?.then((reason) => reason ?? this.#awaitMarker(topic, partition, transaction)) ?? null
   }
 
-  #translateNext(gate: Gate, request: TranslateRequest, batch: Buffer): Promise<TransactionId | StratalogError> {
+  #translateNext(
+    gate: ConnectionState,
+    request: TranslateRequest,
+    batch: Buffer,
+  ): Promise<TransactionId | StratalogError> {
     const { translations } = gate
     const key = participantKey(request.participant)
     const translated = Promise.resolve(translations.get(key)).then(() => this.#translate(request, batch))
@@ -118,7 +124,7 @@ export class BatchGate {
     })
   }
 
-  /** @returns the internal id of the transaction. */
+  /** Rewrites the batch's producer id, epoch and sequence for the internal transaction, and returns its id. */
   async #translate(request: TranslateRequest, batch: Buffer): Promise<TransactionId | StratalogError> {
     const baseSequence = baseSequenceOf(batch, 0)!
     // Verify the checksum first, because recomputing it would hide corruption.
@@ -129,8 +135,8 @@ export class BatchGate {
     const translation = await this.#options.joins.translate({ ...request, baseSequence })
     if (isStratalogError(translation)) return translation
     const { transaction, firstSequence } = translation
-    const ownSequence = (baseSequence - firstSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
-    patchProducer(batch, { ...transaction, baseSequence: ownSequence })
+    const internalSequence = (baseSequence - firstSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
+    patchProducer(batch, { ...transaction, baseSequence: internalSequence })
     return transaction
   }
 
@@ -138,7 +144,7 @@ export class BatchGate {
   async #awaitMarker(topic: string, partition: number, transaction: TransactionId): Promise<null> {
     const { registry, clock } = this.#options
     const endMs = clock.monotonicMs() + MARKER_WAIT_MS_MAX
-    for (let waitMs = POLL_MS; clock.monotonicMs() + waitMs <= endMs; waitMs *= 2) {
+    for (let waitMs = FIRST_POLL_MS; clock.monotonicMs() + waitMs <= endMs; waitMs *= 2) {
       const replica = registry.get(topic, partition)
       if (replica instanceof StratalogError) return null
       const open = [...replica.transactions.open].find(({ producerId }) => producerId === transaction.producerId)

@@ -55,7 +55,7 @@ export class Joins {
   readonly #joins: BatchedRequests<AddParticipantsRequest, true>
   readonly #translations: BatchedRequests<TranslateRequest, Translation>
   /** By producer id. */
-  readonly #known = new Map<number, CachedTransaction>()
+  readonly #cachedTransactions = new Map<number, CachedTransaction>()
 
   constructor(options: JoinsOptions) {
     this.#options = options
@@ -72,12 +72,12 @@ export class Joins {
     const key = participantKey(participant)
     const known = joined?.get(key)
     if (known !== undefined) return known
-    const joining = { transactionalId, transaction, participants: [participant] }
-    const pending = this.#send(this.#joins, joining).then((result) => {
-      const refusal = isStratalogError(result) ? result : null
-      if (refusal === null) joined?.set(key, null)
+    const request = { transactionalId, transaction, participants: [participant] }
+    const pending = this.#send(this.#joins, request).then((result) => {
+      const error = isStratalogError(result) ? result : null
+      if (error === null) joined?.set(key, null)
       else joined?.delete(key)
-      return refusal
+      return error
     })
     joined?.set(key, pending)
     return pending
@@ -87,19 +87,20 @@ export class Joins {
    * Translates the transaction id of a pre-KIP-890 client. Resolves with an error if the participant must reject the
    * write.
    */
-  translate(translating: TranslateRequest): Promise<Translation | StratalogError> {
-    return this.#send(this.#translations, translating)
+  translate(request: TranslateRequest): Promise<Translation | StratalogError> {
+    return this.#send(this.#translations, request)
   }
 
   /** The cached joins of a transaction. Null for an outdated epoch, which only the coordinator can decide on. */
   #joinedOf(transactionalId: string, { producerId, producerEpoch }: TransactionId): CachedTransaction['joined'] | null {
-    const known = this.#known.get(producerId)
+    const known = this.#cachedTransactions.get(producerId)
     if (known !== undefined && known.producerEpoch > producerEpoch) return null
     if (known?.producerEpoch === producerEpoch) return known.transactionalId === transactionalId ? known.joined : null
-    this.#known.delete(producerId)
-    if (this.#known.size >= PRODUCERS_MAX) this.#known.delete(this.#known.keys().next().value!)
+    this.#cachedTransactions.delete(producerId)
+    if (this.#cachedTransactions.size >= PRODUCERS_MAX)
+      this.#cachedTransactions.delete(this.#cachedTransactions.keys().next().value!)
     const joined: CachedTransaction['joined'] = new Map()
-    this.#known.set(producerId, { producerId, producerEpoch, transactionalId, joined })
+    this.#cachedTransactions.set(producerId, { producerId, producerEpoch, transactionalId, joined })
     return joined
   }
 

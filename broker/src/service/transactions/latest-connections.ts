@@ -10,7 +10,7 @@ import type { ClientConnection, RequestContext } from '../request-context.ts'
 interface LatestConnection {
   readonly number: number
   /** Identifies the connection's client. */
-  readonly name: string
+  readonly clientKey: string
 }
 
 /** Maximum transactional ids to track; the most recently used are kept. */
@@ -23,11 +23,11 @@ export class LatestConnections {
   #lastNumber = 0
 
   /** Records that a request for the transactional id arrived on this connection. */
-  note(context: RequestContext, transactionalId: string): void {
+  recordRequest(context: RequestContext, transactionalId: string): void {
     if (this.isAbandoned(context, transactionalId)) return
     this.#latest.delete(transactionalId)
     if (this.#latest.size >= IDS_MAX) this.#latest.delete(this.#latest.keys().next().value!)
-    this.#latest.set(transactionalId, { number: this.#numberOf(context.connection), name: nameOf(context) })
+    this.#latest.set(transactionalId, { number: this.#numberOf(context.connection), clientKey: clientKeyOf(context) })
   }
 
   /**
@@ -36,7 +36,11 @@ export class LatestConnections {
    */
   isAbandoned(context: RequestContext, transactionalId: string): boolean {
     const latest = this.#latest.get(transactionalId)
-    return latest !== undefined && latest.name === nameOf(context) && latest.number > this.#numberOf(context.connection)
+    return (
+      latest !== undefined &&
+      latest.clientKey === clientKeyOf(context) &&
+      latest.number > this.#numberOf(context.connection)
+    )
   }
 
   #numberOf(connection: ClientConnection): number {
@@ -46,6 +50,6 @@ export class LatestConnections {
   }
 }
 
-function nameOf({ clientId, connection }: RequestContext): string {
+function clientKeyOf({ clientId, connection }: RequestContext): string {
   return `${hostOf(connection.clientAddress)} ${clientId}`
 }

@@ -45,7 +45,7 @@ class Bench {
       run: async (command) => {
         const result = command(this.coordinator.shard, this.coordinator.nowMs)
         if (isStratalogError(result)) throw result
-        return this.coordinator.take(result)
+        return this.coordinator.commitResult(result)
       },
     }
     this.coordinator.end(this.coordinator.init(), 'commit', partition(0))

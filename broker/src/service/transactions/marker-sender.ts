@@ -30,7 +30,7 @@ export interface MarkerSenderOptions {
 
 interface Delivery {
   readonly marker: Marker
-  readonly from: MarkerSource
+  readonly source: MarkerSource
   failureCount: number
   /** The time since which the topic has been missing; null if it exists. */
   missingSinceMs: number | null
@@ -43,7 +43,7 @@ interface BrokerQueue {
 
 /** Maximum markers per request. */
 const MARKERS_MAX = 1000
-const RETRY_MS = 50
+const FIRST_RETRY_MS = 50
 const RETRY_MS_MAX = 2000
 const ABORT_TRIES_MAX = 6
 
@@ -55,15 +55,15 @@ export class MarkerSender {
     this.#options = options
   }
 
-  send(markers: readonly Marker[], from: MarkerSource): void {
-    for (const marker of markers) this.#enqueue({ marker, from, failureCount: 0, missingSinceMs: null })
+  send(markers: readonly Marker[], source: MarkerSource): void {
+    for (const marker of markers) this.#enqueue({ marker, source, failureCount: 0, missingSinceMs: null })
   }
 
   #enqueue(delivery: Delivery): void {
-    if (delivery.from.isOver) return
+    if (delivery.source.isOver) return
     const brokerId = this.#options.transactionLocator.brokerOf(delivery.marker.participant)
     if (brokerId === null) {
-      this.#failed(delivery)
+      this.#handleFailure(delivery)
       return
     }
     const queue = this.#queues.get(brokerId) ?? { waiting: [], isBusy: false }
@@ -78,40 +78,40 @@ export class MarkerSender {
   async #drain(brokerId: number, queue: BrokerQueue): Promise<void> {
     while (queue.waiting.length > 0) {
       // A request carries one coordinator epoch, so it can hold markers of only one term.
-      const [{ from }] = queue.waiting as [Delivery]
-      const deliveries = queue.waiting.filter((each) => each.from === from).slice(0, MARKERS_MAX)
+      const [{ source }] = queue.waiting as [Delivery]
+      const deliveries = queue.waiting.filter((each) => each.source === source).slice(0, MARKERS_MAX)
       const taken = new Set(deliveries)
       queue.waiting = queue.waiting.filter((each) => !taken.has(each))
-      if (!from.isOver) await this.#deliver(brokerId, from, deliveries)
+      if (!source.isOver) await this.#deliver(brokerId, source, deliveries)
     }
     queue.isBusy = false
   }
 
-  async #deliver(brokerId: number, from: MarkerSource, deliveries: readonly Delivery[]): Promise<void> {
+  async #deliver(brokerId: number, source: MarkerSource, deliveries: readonly Delivery[]): Promise<void> {
     const { requests } = this.#options
     const markers = deliveries.map(({ marker }) => marker)
     try {
-      const results = await requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: from.epoch, markers })
+      const results = await requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: source.epoch, markers })
       const written = deliveries.filter((_, index) => results[index] === true)
-      for (const [index, delivery] of deliveries.entries()) if (results[index] !== true) this.#failed(delivery)
-      this.#confirm(from, written)
+      for (const [index, delivery] of deliveries.entries()) if (results[index] !== true) this.#handleFailure(delivery)
+      this.#confirm(source, written)
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      for (const delivery of deliveries) this.#failed(delivery)
+      for (const delivery of deliveries) this.#handleFailure(delivery)
     }
   }
 
   /** Does not wait for the confirmation to be committed: if it is lost, the next coordinator resends the markers. */
-  #confirm(from: MarkerSource, written: readonly Delivery[]): void {
-    if (written.length === 0 || from.isOver) return
-    from.batched(() => {
-      for (const { marker } of written) void resultOrError(() => from.run((shard) => shard.markerWritten(marker)))
+  #confirm(source: MarkerSource, written: readonly Delivery[]): void {
+    if (written.length === 0 || source.isOver) return
+    source.batched(() => {
+      for (const { marker } of written) void resultOrError(() => source.run((shard) => shard.markerWritten(marker)))
     })
   }
 
-  #failed(delivery: Delivery): void {
+  #handleFailure(delivery: Delivery): void {
     const { clock, transactionLocator } = this.#options
-    const { marker, from } = delivery
+    const { marker, source } = delivery
     delivery.failureCount++
     if (marker.outcome === 'abort' && delivery.failureCount >= ABORT_TRIES_MAX) return
     const nowMs = clock.monotonicMs()
@@ -119,10 +119,10 @@ export class MarkerSender {
       ? (delivery.missingSinceMs ?? nowMs)
       : null
     if (delivery.missingSinceMs !== null && nowMs - delivery.missingSinceMs >= TOPIC_DELETED_AFTER_MS) {
-      this.#confirm(from, [delivery])
+      this.#confirm(source, [delivery])
       return
     }
-    const waitMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** (delivery.failureCount - 1))
+    const waitMs = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** (delivery.failureCount - 1))
     clock.schedule(waitMs, () => this.#enqueue(delivery))
   }
 }

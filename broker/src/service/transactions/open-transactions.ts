@@ -74,7 +74,7 @@ export class OpenTransactions {
     const nowMs = this.#options.clock.monotonicMs()
     const seen = new Map<string, Observation>()
     const due = new Map<number, OutcomeQuery[]>()
-    for (const query of this.#queries(nowMs, seen)) {
+    for (const query of this.#scanForDueQueries(nowMs, seen)) {
       const brokerId = this.#coordinatorOf(query)
       if (brokerId === null) continue
       const queries = due.get(brokerId) ?? []
@@ -87,7 +87,7 @@ export class OpenTransactions {
     return due
   }
 
-  *#queries(nowMs: number, seen: Map<string, Observation>): Generator<OutcomeQuery> {
+  *#scanForDueQueries(nowMs: number, seen: Map<string, Observation>): Generator<OutcomeQuery> {
     const { partitions, coordinator } = this.#options
     for (const replica of partitions) {
       if (!replica.transactions.mayBeOpen) partitions.delete(replica)
@@ -154,7 +154,7 @@ export class OpenTransactions {
       // The deciding coordinator's epoch is not known here. Pass 0, because a marker's epoch is only informational.
       if (markers.length > 0) await participants.end(markers, 0)
     } catch (error) {
-      // The query is retried.
+      // A later check retries the queries.
       if (!isStratalogError(error)) throw error
     }
   }

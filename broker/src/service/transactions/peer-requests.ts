@@ -46,7 +46,7 @@ function toJson(failure: StratalogError): { readonly code: string; readonly mess
 /** A result or an error for each item, in request order. */
 export type Results<Result> = readonly (Result | StratalogError)[]
 
-function results<Result>(answer: v.Type<Result>): PeerRequestType<never, Results<Result>>['response'] {
+function resultsCodec<Result>(answer: v.Type<Result>): PeerRequestType<never, Results<Result>>['response'] {
   const either = v.union(
     v.object({ error }).map((failed) => failed.error),
     v.object({ answer }).map((done) => done.answer),
@@ -84,23 +84,23 @@ export const END_TRANSACTIONS: PeerRequestType<readonly EndRequest[], Results<En
   ),
   response: {
     encode: (answers) => {
-      const shown = answers.map((each): EncodedEndResult | StratalogError => {
+      const encoded = answers.map((each): EncodedEndResult | StratalogError => {
         return each instanceof StratalogError ? each : { error: each.error && toJson(each.error), next: each.next }
       })
-      return results<EncodedEndResult>(v.unknown() as never).encode(shown)
+      return resultsCodec<EncodedEndResult>(v.unknown() as never).encode(encoded)
     },
-    decode: results(endResult).decode,
+    decode: resultsCodec(endResult).decode,
   },
 }
 
-/** True = all participants of the entry have joined the transaction. */
+/** Adds participants to transactions. A result of true means that all participants of that item have joined. */
 export const JOIN_TRANSACTIONS: PeerRequestType<readonly AddParticipantsRequest[], Results<true>> = {
   kind: 'join-transactions',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody<readonly AddParticipantsRequest[]>(
     v.array(v.object({ transactionalId: v.string(), transaction, participants: list(participant) })),
   ),
-  response: results<true>(v.literal(true)),
+  response: resultsCodec<true>(v.literal(true)),
 }
 
 /**
@@ -112,7 +112,7 @@ export const TRANSLATE_TRANSACTIONS: PeerRequestType<readonly TranslateRequest[]
   request: jsonBody<readonly TranslateRequest[]>(
     v.array(v.object({ transactionalId: v.string(), transaction, participant, baseSequence: number })),
   ),
-  response: results(v.object({ transaction, firstSequence: number }) as v.Type<Translation>),
+  response: resultsCodec(v.object({ transaction, firstSequence: number }) as v.Type<Translation>),
 }
 
 export interface Markers {
@@ -121,12 +121,15 @@ export interface Markers {
   readonly markers: readonly Marker[]
 }
 
-/** Sent to the broker that leads the partitions or coordinates the groups. True = written, now or earlier. */
+/**
+ * Asks the broker that leads the partitions or coordinates the groups to write transaction markers. A result of true
+ * means that the marker is written, by this request or an earlier one.
+ */
 export const WRITE_MARKERS: PeerRequestType<Markers, Results<true>> = {
   kind: 'write-markers',
   timeoutMs: MARKERS_TIMEOUT_MS,
   request: jsonBody<Markers>(v.object({ coordinatorEpoch: number, markers: list(marker) })),
-  response: results<true>(v.literal(true)),
+  response: resultsCodec<true>(v.literal(true)),
 }
 
 const verdict: v.Type<Verdict> = v.union(
@@ -140,7 +143,7 @@ export const QUERY_OUTCOMES: PeerRequestType<readonly OutcomeQuery[], Results<Ve
   request: jsonBody<readonly OutcomeQuery[]>(
     v.array(v.object({ transaction, participant, ageMs: v.number(), isAbandoned: v.boolean() })),
   ),
-  response: results(verdict),
+  response: resultsCodec(verdict),
 }
 
 /** The transactions that a broker coordinates. */

@@ -40,9 +40,9 @@ export class RegisteredTransactions {
   constructor(options: RegisteredTransactionsOptions) {
     this.#options = options
     const { requests, transactions } = options
-    requests.serve(JOIN_TRANSACTIONS, (joinings) =>
-      runEach(transactions, joinings, async (joining, active) => {
-        orThrow(await active.run((shard, nowMs) => shard.registered.join(joining, nowMs)))
+    requests.serve(JOIN_TRANSACTIONS, (joinRequests) =>
+      runEach(transactions, joinRequests, async (joinRequest, active) => {
+        orThrow(await active.run((shard, nowMs) => shard.registered.join(joinRequest, nowMs)))
         return true as const
       }),
     )
@@ -78,8 +78,8 @@ export class RegisteredTransactions {
     known: TransactionId | null,
   ): Promise<TransactionId> {
     const active = this.#activeFor(context, transactionalId)
-    this.#options.connections.note(context, transactionalId)
-    await active.prepare(1)
+    this.#options.connections.recordRequest(context, transactionalId)
+    await active.ensureFreshIds(1)
     const request = { transactionalId, principal: userOf(context) ?? '', timeoutMs, known }
     return orThrow(await active.run((shard, nowMs) => shard.registered.register(request, nowMs)))
   }
@@ -115,8 +115,8 @@ export class RegisteredTransactions {
   }
 
   /**
-   * Must be called after {@link assertUsable}, and before the group's offsets are staged. Errors: those of
-   * {@link Joins.join}.
+   * Adds a group to the transaction. Must be called after {@link assertUsable}, and before the group's offsets are
+   * staged. Errors: as for {@link Joins.join}.
    */
   async joinGroup(transactionalId: string, transaction: TransactionId, groupId: string): Promise<void> {
     orThrow(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
@@ -124,7 +124,7 @@ export class RegisteredTransactions {
 
   #activeFor(context: RequestContext, transactionalId: string): ActiveTransactions {
     this.assertUsable(context, transactionalId)
-    return this.#options.transactions.activeOfId(transactionalId)
+    return this.#options.transactions.activeOfTransactionalId(transactionalId)
   }
 }
 

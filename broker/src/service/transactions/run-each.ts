@@ -12,14 +12,14 @@ import type { Results } from './peer-requests.ts'
 /** Returns one result per item, in order. */
 export function runEach<Item extends { readonly transaction: TransactionId }, Result>(
   transactions: TransactionCoordinator,
-  all: readonly Item[],
+  items: readonly Item[],
   run: (item: Item, active: ActiveTransactions) => Promise<Result>,
 ): Promise<Results<Result>> {
   const work = (): Promise<Result | StratalogError>[] =>
-    all.map((item) => resultOrError(() => run(item, transactions.activeOf(item.transaction.producerId))))
-  const together = [...transactions.actives()].reduceRight<() => Promise<Result | StratalogError>[]>(
+    items.map((item) => resultOrError(() => run(item, transactions.activeOf(item.transaction.producerId))))
+  const runBatched = [...transactions.actives()].reduceRight<() => Promise<Result | StratalogError>[]>(
     (inner, active) => () => active.batched(inner),
     work,
   )
-  return Promise.all(together())
+  return Promise.all(runBatched())
 }

@@ -75,20 +75,20 @@ export interface EndedTransactions {
   readonly coordinatorId: number
 }
 
-const ENDINGS_MAX = 1000
+const ENDS_PER_REQUEST_MAX = 1000
 
 export class TransactionApi {
   readonly #options: TransactionApiOptions
-  #turn = 0
+  #roundRobinIndex = 0
 
   constructor(options: TransactionApiOptions) {
     this.#options = options
     const { requests, transactions, participants } = options
-    requests.serve(INIT_TRANSACTIONS, (request) => this.#initHere(request))
-    requests.serve(END_TRANSACTIONS, (endings) => this.#endHere(endings))
-    requests.serve(QUERY_OUTCOMES, (queries) => this.#outcomesHere(queries))
+    requests.serve(INIT_TRANSACTIONS, (request) => this.#initLocally(request))
+    requests.serve(END_TRANSACTIONS, (endings) => this.#endLocally(endings))
+    requests.serve(QUERY_OUTCOMES, (queries) => this.#queryOutcomesLocally(queries))
     requests.serve(WRITE_MARKERS, ({ markers, coordinatorEpoch }) => participants.end(markers, coordinatorEpoch))
-    requests.serve(LIST_TRANSACTIONS, () => this.#listHere())
+    requests.serve(LIST_TRANSACTIONS, () => this.#listLocally())
     requests.serve(ABORT_TRANSACTION, ({ producerId, producerEpoch }) => {
       return transactions.activeOf(producerId).run((shard) => shard.abort({ producerId, producerEpoch }))
     })
@@ -100,34 +100,34 @@ export class TransactionApi {
    */
   async init(context: RequestContext, count: number, timeoutMs: number): Promise<NewTransactions> {
     const { access, requests, brokerId, transactionLocator, topic } = this.#options
-    const refusal = access.refusalUnlessAny(context, PRODUCER_PERMISSIONS) ?? topic.fault
-    if (refusal !== null) throw refusal
+    const error = access.authorizationErrorUnlessAny(context, PRODUCER_PERMISSIONS) ?? topic.fault
+    if (error !== null) throw error
     await topic.ready(() => transactionLocator.coordinatorIds().length > 0)
     const coordinatorIds = transactionLocator.coordinatorIds()
     // Prefer this broker as the coordinator, which avoids forwarding.
     const coordinatorId = coordinatorIds.includes(brokerId)
       ? brokerId
-      : coordinatorIds[this.#turn++ % coordinatorIds.length]!
+      : coordinatorIds[this.#roundRobinIndex++ % coordinatorIds.length]!
     const request = { principal: userOf(context) ?? '', count: count || 1, timeoutMs }
     return { transactions: await requests.send(coordinatorId, INIT_TRANSACTIONS, request), coordinatorId }
   }
 
   /** Request-level errors: INVALID_REQUEST. Errors for a single transaction are returned in its result. */
   async end(context: RequestContext, endings: readonly TransactionEnding[]): Promise<EndedTransactions> {
-    if (endings.length === 0 || endings.length > ENDINGS_MAX) {
-      throw invalidField('endings', `endings has ${endings.length} entries; it must have 1 to ${ENDINGS_MAX}`)
+    if (endings.length === 0 || endings.length > ENDS_PER_REQUEST_MAX) {
+      throw invalidField('endings', `endings has ${endings.length} entries; it must have 1 to ${ENDS_PER_REQUEST_MAX}`)
     }
     const ended: EndResponse[] = []
     const byBroker = new Map<number, { readonly position: number; readonly ending: EndRequest }[]>()
     for (const [position, ending] of endings.entries()) {
       try {
-        const checked = await this.#check(context, ending)
+        const checked = await this.#toAuthorizedRequest(context, ending)
         const coordinatorId = this.#options.transactionLocator.coordinatorOf(ending.transaction.producerId)
-        const others = byBroker.get(coordinatorId) ?? []
-        byBroker.set(coordinatorId, others)
-        others.push({ position, ending: checked })
+        const brokerEntries = byBroker.get(coordinatorId) ?? []
+        byBroker.set(coordinatorId, brokerEntries)
+        brokerEntries.push({ position, ending: checked })
       } catch (error) {
-        ended[position] = failed(error)
+        ended[position] = failedResponse(error)
       }
     }
     const forwarded = [...byBroker].map(async ([coordinatorId, entries]) => {
@@ -172,7 +172,7 @@ export class TransactionApi {
   }
 
   /** Authorizes every participant of the transaction: Write on each topic, and Read on each group. */
-  async #check(context: RequestContext, ending: TransactionEnding): Promise<EndRequest> {
+  async #toAuthorizedRequest(context: RequestContext, ending: TransactionEnding): Promise<EndRequest> {
     const { access } = this.#options
     const participants: Participant[] = []
     for (const named of ending.partitions) participants.push(await this.#partitionOf(context, named))
@@ -209,34 +209,34 @@ export class TransactionApi {
   async #forwardEnds(coordinatorId: number, endings: readonly EndRequest[]): Promise<readonly EndResponse[]> {
     try {
       const results = await this.#options.requests.send(coordinatorId, END_TRANSACTIONS, endings)
-      return results.map((result) => (isStratalogError(result) ? failed(result) : result))
+      return results.map((result) => (isStratalogError(result) ? failedResponse(result) : result))
     } catch (error) {
-      return endings.map(() => failed(error))
+      return endings.map(() => failedResponse(error))
     }
   }
 
-  async #initHere(request: InitRequest): Promise<readonly TransactionId[]> {
+  async #initLocally(request: InitRequest): Promise<readonly TransactionId[]> {
     const actives = [...this.#options.transactions.actives()]
-    const active = actives[this.#turn++ % actives.length]
+    const active = actives[this.#roundRobinIndex++ % actives.length]
     if (active === undefined) throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
-    await active.prepare(request.count)
+    await active.ensureFreshIds(request.count)
     return await active.run((shard, nowMs) => shard.init(request, nowMs))
   }
 
   /** Ends transactions on this coordinator. Those in the same state partition are committed together. */
-  #endHere(endings: readonly EndRequest[]): Promise<Results<EndResponse>> {
+  #endLocally(endings: readonly EndRequest[]): Promise<Results<EndResponse>> {
     return runEach(this.#options.transactions, endings, (ending, active) =>
       active.run((shard, nowMs) => shard.end(ending, nowMs)),
     )
   }
 
-  #outcomesHere(queries: readonly OutcomeQuery[]): Promise<Results<Verdict>> {
+  #queryOutcomesLocally(queries: readonly OutcomeQuery[]): Promise<Results<Verdict>> {
     return runEach(this.#options.transactions, queries, (query, active) =>
       active.run((shard, nowMs) => shard.queryOutcome(query, nowMs)),
     )
   }
 
-  #listHere(): Promise<readonly TransactionSummary[]> {
+  #listLocally(): Promise<readonly TransactionSummary[]> {
     const lists = [...this.#options.transactions.actives()].map((active) => {
       return active.run((shard, nowMs) => ({ records: [], response: shard.list(nowMs), markers: [] }))
     })
@@ -245,7 +245,7 @@ export class TransactionApi {
 }
 
 /** Converts an expected error to a result, and rethrows any other. */
-function failed(error: unknown): EndResponse {
+function failedResponse(error: unknown): EndResponse {
   if (!isStratalogError(error)) throw error
   return { error, next: null }
 }

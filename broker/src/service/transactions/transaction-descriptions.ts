@@ -47,7 +47,7 @@ export class TransactionDescriptions {
   async describe(context: RequestContext, transactionalId: string): Promise<DescribedTransaction | null> {
     const { transactions, access, image, clock } = this.#options
     access.assert(context, 'describe', 'transactional-id', transactionalId)
-    const active = transactions.activeOfId(transactionalId)
+    const active = transactions.activeOfTransactionalId(transactionalId)
     const summary = await active.run((shard, nowMs) => {
       return { records: [], response: shard.registered.describe(transactionalId, nowMs), markers: [] }
     })
@@ -61,19 +61,23 @@ export class TransactionDescriptions {
       topics.set(name, partitions)
       partitions.push(participant.partition)
     }
-    const { ageMs, participants: _, ...shown } = summary
+    const { ageMs, participants: _, ...otherFields } = summary
     const beganAtMs = ageMs === null ? null : clock.nowMs() - ageMs
-    return { ...shown, beganAtMs, topics: Array.from(topics, ([topic, partitions]) => ({ topic, partitions })) }
+    return { ...otherFields, beganAtMs, topics: Array.from(topics, ([topic, partitions]) => ({ topic, partitions })) }
   }
 
   /**
    * Returns the open transactions of a partition that this broker leads, or an error such as
    * TOPIC_AUTHORIZATION_FAILED.
    */
-  openAt(context: RequestContext, topic: string, partition: number): readonly OpenTransaction[] | StratalogError {
+  openTransactionsOf(
+    context: RequestContext,
+    topic: string,
+    partition: number,
+  ): readonly OpenTransaction[] | StratalogError {
     const { registry, access } = this.#options
-    const refusal = access.authorizationError(context, 'read', 'topic', topic)
-    if (refusal !== null) return refusal
+    const error = access.authorizationError(context, 'read', 'topic', topic)
+    if (error !== null) return error
     const replica = registry.get(topic, partition)
     if (isStratalogError(replica)) return replica
     if (!replica.isServing) return new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })

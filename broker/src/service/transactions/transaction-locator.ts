@@ -23,7 +23,7 @@ export class TransactionLocator {
     this.#options = options
   }
 
-  /** Null before the first transaction of the cluster. */
+  /** The transaction state topic; null before the first transaction of the cluster. */
   get topic(): TopicImage | null {
     return this.#options.image().topicsByName.get(TRANSACTIONS_TOPIC) ?? null
   }

@@ -28,14 +28,15 @@ export interface TransactionServicesOptions
   readonly addresses: BrokerAddresses
   readonly clock: Clock
   /** Replicas that may have open transactions. */
-  readonly withTransactions: Set<Partition>
+  readonly transactionalReplicas: Set<Partition>
 }
 
 export class TransactionServices {
   readonly api: TransactionApi
-  /** For clients of the Kafka protocol. */
+  /** Serves Kafka protocol clients, which register a `transactional.id`. */
   readonly registered: RegisteredTransactions
-  readonly older: TransactionsV1
+  /** Serves the additional requests of pre-KIP-890 clients. */
+  readonly v1: TransactionsV1
   readonly connections: LatestConnections = new LatestConnections()
   readonly descriptions: TransactionDescriptions
   readonly batches: BatchGate
@@ -45,15 +46,15 @@ export class TransactionServices {
     const transactionLocator = new TransactionLocator(options)
     const participants = new Participants(options)
     const sender = new MarkerSender({ ...options, transactionLocator })
-    options.transactions.sendWith((markers, from) => sender.send(markers, from))
+    options.transactions.setMarkerSender((markers, from) => sender.send(markers, from))
     const shared = { ...options, transactionLocator, topic: new TransactionsTopic({ ...options, transactionLocator }) }
     const joins = new Joins(shared)
     this.api = new TransactionApi({ ...shared, participants })
     this.registered = new RegisteredTransactions({ ...shared, joins, connections: this.connections })
-    this.older = new TransactionsV1({ ...shared, joins, connections: this.connections })
+    this.v1 = new TransactionsV1({ ...shared, joins, connections: this.connections })
     this.descriptions = new TransactionDescriptions(options)
     this.batches = new BatchGate({ ...options, joins })
-    this.#open = new OpenTransactions({ ...shared, partitions: options.withTransactions, participants })
+    this.#open = new OpenTransactions({ ...shared, partitions: options.transactionalReplicas, participants })
   }
 
   close(): void {

@@ -34,8 +34,8 @@ export class TransactionsTopic {
   }
 
   /**
-   * Creates the topic if necessary, and waits for leaders. Errors: {@link fault}, COORDINATOR_NOT_AVAILABLE; those of
-   * the controller.
+   * Creates the topic if necessary, and waits until `isReady` finds the partition leaders that the caller needs.
+   * Errors: {@link fault}, COORDINATOR_NOT_AVAILABLE; controller errors.
    */
   async ready(isReady: () => boolean): Promise<void> {
     const { fault } = this

@@ -44,8 +44,8 @@ export class TransactionsV1 {
     this.#options = options
     const { requests, transactions } = options
     requests.serve(TRANSLATE_TRANSACTIONS, (all) =>
-      runEach(transactions, all, async (translating, active) => {
-        const translation = await active.run((shard, nowMs) => shard.v1Clients.translate(translating, nowMs))
+      runEach(transactions, all, async (translateRequest, active) => {
+        const translation = await active.run((shard, nowMs) => shard.v1Clients.translate(translateRequest, nowMs))
         if (translation instanceof StratalogError) throw translation
         return translation
       }),
@@ -89,8 +89,8 @@ export class TransactionsV1 {
    * joined, and others.
    */
   async internalIdFor(groupId: string, request: V1Request): Promise<TransactionId> {
-    const translating = { ...request, participant: { kind: 'group', groupId }, baseSequence: 0 } as const
-    const translation = await this.#options.joins.translate(translating)
+    const translateRequest = { ...request, participant: { kind: 'group', groupId }, baseSequence: 0 } as const
+    const translation = await this.#options.joins.translate(translateRequest)
     if (isStratalogError(translation)) throw translation
     return translation.transaction
   }
@@ -98,7 +98,7 @@ export class TransactionsV1 {
   #assertUsable(context: RequestContext, { transactionalId }: V1Request): void {
     const { access, connections } = this.#options
     access.assert(context, 'write', 'transactional-id', transactionalId)
-    connections.note(context, transactionalId)
+    connections.recordRequest(context, transactionalId)
   }
 
   async #participantOf(
@@ -107,8 +107,8 @@ export class TransactionsV1 {
     partition: number,
   ): Promise<Participant | StratalogError> {
     const { access, lookup } = this.#options
-    const refusal = access.authorizationError(context, 'write', 'topic', topic)
-    if (refusal !== null) return refusal
+    const error = access.authorizationError(context, 'write', 'topic', topic)
+    if (error !== null) return error
     if (isInternalTopic(topic)) return internalTopicError(topic)
     const found = await resultOrError(() => lookup.partition(topic, partition))
     return isStratalogError(found) ? found : { kind: 'partition', topicId: found.topicId, partition }
@@ -126,11 +126,11 @@ export class TransactionsV1 {
     const fault = checkProducerIdentity(transactionalId, transaction)
     if (fault !== null) throw fault
     const run = async (): Promise<StratalogError | null> => {
-      const active = transactions.activeOfId(transactionalId)
-      await active.prepare(1)
+      const active = transactions.activeOfTransactionalId(transactionalId)
+      await active.ensureFreshIds(1)
       return await active.run(command)
     }
-    const refusal = await retryTransient(clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
-    if (refusal !== null) throw refusal
+    const error = await retryTransient(clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
+    if (error !== null) throw error
   }
 }

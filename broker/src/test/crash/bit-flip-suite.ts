@@ -1,6 +1,6 @@
 /**
- * Flips bits of every file of a partition below its flushed end: whatever the flip hits, no read serves other bytes
- * than were appended. It is found at open, found by the read, or does not matter.
+ * Flips single bits in every file of a partition, below its flushed end, and checks that reads never return bytes that
+ * differ from the appended ones. Each flip must be detected at open, be detected by a read, or have no effect.
  */
 import assert from 'node:assert/strict'
 import { toOffset } from '@stratalog/proto'
@@ -13,7 +13,7 @@ import { type LogModel, readAll } from '../../testing/log-model.ts'
 import { LogWorkload, openLog } from './log-workload.ts'
 
 /** Positions of the bytes of all batch headers. */
-function headerBytes(content: Buffer): Set<number> {
+function headerBytePositions(content: Buffer): Set<number> {
   const positions = new Set<number>()
   for (const { position } of iterateBatches(content)) {
     for (let byte = 0; byte < RECORD_BATCH_OVERHEAD_BYTES; byte++) positions.add(position + byte)
@@ -23,7 +23,7 @@ function headerBytes(content: Buffer): Set<number> {
 
 type Outcome = 'found at open' | 'found by a read' | 'no effect'
 
-/** A disk on which the log was closed cleanly, or stopped right after its last flush. */
+/** Builds a disk with a log that was closed if `clean` is true, or else crashed right after its last flush. */
 export async function prepare(clean: boolean): Promise<{ disk: FakeFileSystem; model: LogModel }> {
   const fileSystem = new FakeFileSystem()
   const workload = new LogWorkload(fileSystem, 3)
@@ -55,7 +55,7 @@ async function flipOutcome(disk: FakeFileSystem, model: LogModel): Promise<Outco
     return 'found at open'
   }
   assert.equal(log.logEndOffset, model.endOffset, 'bytes below the flushed end were cut')
-  let found = false
+  let isDetected = false
   try {
     assert.ok(
       (await readAll(log)).equals(model.bytesBetween(log.logStartOffset, log.logEndOffset)),
@@ -64,9 +64,9 @@ async function flipOutcome(disk: FakeFileSystem, model: LogModel): Promise<Outco
   } catch (error) {
     if (!(error instanceof LogError)) throw error
     assert.ok(error instanceof LogSegmentCorruptError, `a read failed with ${error.code}`)
-    found = true
+    isDetected = true
   }
-  // Every offset by itself, through the indexes; each is right or an error.
+  // Read each batch separately, through the indexes. Each read must return the right bytes or report corruption.
   for (const batch of model.batches) {
     if (batch.baseOffset < log.logStartOffset) continue
     try {
@@ -77,32 +77,32 @@ async function flipOutcome(disk: FakeFileSystem, model: LogModel): Promise<Outco
       if (hit !== null) assert.equal(hit.offset, batch.baseOffset, `wrong offset for timestamp ${timestamp}`)
     } catch (error) {
       if (!(error instanceof LogSegmentCorruptError)) throw error
-      found = true
+      isDetected = true
     }
   }
-  return found ? 'found by a read' : 'no effect'
+  return isDetected ? 'found by a read' : 'no effect'
 }
 
 export interface FlipTask {
-  /** Whether the log was closed before, or stopped right after its last flush. */
+  /** True if the log was closed cleanly; false if it crashed right after its last flush. */
   readonly clean: boolean
-  /** Every so many bytes of what is not a header are flipped. */
+  /** In `.log` files, a bit is flipped in every header byte, but only in every `stride`-th of the other bytes. */
   readonly stride: number
 }
 
-/** @returns how often what happened, by kind of file. */
+/** @returns the number of flips for each combination of file type and outcome. */
 export async function flipBits({ clean, stride }: FlipTask): Promise<ReadonlyMap<string, number>> {
   const { disk, model } = await prepare(clean)
   const outcomes = new Map<string, number>()
   for (const path of disk.paths) {
     const kind = path.slice(path.lastIndexOf('/') + 1).replace(/^\d+/, '')
     const { length } = disk.contentOf(path)
-    const headers = kind === '.log' ? headerBytes(disk.contentOf(path)) : null
+    const headers = kind === '.log' ? headerBytePositions(disk.contentOf(path)) : null
     for (let position = 0; position < length; position++) {
       if (headers !== null && position % stride !== 0 && !headers.has(position)) continue
-      const damaged = disk.crash({ keep: 'all' })
-      damaged.flipBit(path, position, position % 8)
-      const outcome = await flipOutcome(damaged, model).catch((cause: unknown) => {
+      const corrupted = disk.crash({ keep: 'all' })
+      corrupted.flipBit(path, position, position % 8)
+      const outcome = await flipOutcome(corrupted, model).catch((cause: unknown) => {
         throw new Error(`bit ${position % 8} of byte ${position} of ${path}: ${cause}`, { cause })
       })
       if (kind === '.log') assert.notEqual(outcome, 'no effect', `byte ${position} of ${path} went unnoticed`)

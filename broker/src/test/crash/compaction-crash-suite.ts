@@ -1,6 +1,6 @@
 /**
- * Stops the host at every write, sync, rename, create and remove of a workload that compacts, lets the disk keep various
- * parts of what was not synced, and checks what the next start makes of it.
+ * Crashes the host at every write, sync, rename, create and remove of a workload that compacts a log. For each crash
+ * point, the disk keeps different parts of the unsynced data, and the suite checks the log that recovery produces.
  */
 import assert from 'node:assert/strict'
 import { verifySegment } from '../../log/segment-verify.ts'
@@ -11,12 +11,12 @@ import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { readAll } from '../../testing/log-model.ts'
 
 /** The state that must be found after a crash. */
-interface Written {
+interface ExpectedState {
   readonly model: CompactedModel
   acknowledgedEnd: number
 }
 
-async function workload(disk: FakeFileSystem, written: Written): Promise<void> {
+async function runWorkload(disk: FakeFileSystem, written: ExpectedState): Promise<void> {
   const random = seededRandom(3)
   const subject = await CompactedLog.open(disk, written.model)
   let epoch = 1
@@ -41,11 +41,11 @@ async function workload(disk: FakeFileSystem, written: Written): Promise<void> {
     written.acknowledgedEnd = await subject.log.flush()
   }
   await append(12)
-  subject.pushLeader(++epoch)
+  subject.pushLeaderChange(++epoch)
   await append(6)
   await subject.compact()
   await append(8)
-  // In rounds of a few keys, with appends in between.
+  // Compact in rounds of a few keys, with appends in between.
   for (let hasMore = true; hasMore; ) {
     hasMore = (await subject.compact({ mapBytesMax: 32 * 5 })).hasMore
     await append(1)
@@ -57,21 +57,23 @@ async function workload(disk: FakeFileSystem, written: Written): Promise<void> {
   await subject.log.close()
 }
 
-async function runUntil(stop: number): Promise<{ disk: FakeFileSystem; written: Written; operations: string[] }> {
+async function runUntil(
+  crashPoint: number,
+): Promise<{ disk: FakeFileSystem; written: ExpectedState; operations: string[] }> {
   const disk = new FakeFileSystem()
-  const written: Written = { model: new CompactedModel(), acknowledgedEnd: 0 }
+  const written: ExpectedState = { model: new CompactedModel(), acknowledgedEnd: 0 }
   const operations: string[] = []
   disk.onMutation = (_number, operation) => operations.push(operation)
-  disk.stopAtOperation(stop)
+  disk.stopAtOperation(crashPoint)
   try {
-    await workload(disk, written)
+    await runWorkload(disk, written)
   } catch (error) {
     if (!disk.stopped) throw error
   }
   return { disk, written, operations }
 }
 
-async function checkFound(disk: FakeFileSystem, { model, acknowledgedEnd }: Written): Promise<void> {
+async function checkRecovery(disk: FakeFileSystem, { model, acknowledgedEnd }: ExpectedState): Promise<void> {
   const subject = await CompactedLog.open(disk, model)
   const { log } = subject
   assert.ok(log.logEndOffset >= acknowledgedEnd, `${log.logEndOffset} < ${acknowledgedEnd}`)
@@ -79,7 +81,7 @@ async function checkFound(disk: FakeFileSystem, { model, acknowledgedEnd }: Writ
   const bytes = await readAll(log)
   for (let at = 1_000; at < 1_000 + log.logEndOffset; at += 13) {
     const hit = await log.offsetForTimestamp(at, log.logEndOffset)
-    assert.equal(hit?.offset ?? null, CompactedModel.firstAt(bytes, at), `first record at ${at}`)
+    assert.equal(hit?.offset ?? null, CompactedModel.firstOffsetAt(bytes, at), `first record at ${at}`)
   }
   assert.deepEqual((await verifySegment(COMPACTED_DIRECTORY, { fileSystem: disk })).problems, [])
   assert.deepEqual(
@@ -87,41 +89,41 @@ async function checkFound(disk: FakeFileSystem, { model, acknowledgedEnd }: Writ
     [],
   )
   // The recovered state is durable, and compaction continues on it.
-  const again = await CompactedLog.open(disk.crash({ keep: 'none' }), model)
-  assert.equal(again.log.logEndOffset, log.logEndOffset)
-  await again.check()
-  await again.log.roll()
-  while ((await again.compact()).hasMore);
-  assert.equal((await again.check()).replacedCount, 0)
-  assert.deepEqual([...subject.corruptions, ...again.corruptions], [])
+  const reopened = await CompactedLog.open(disk.crash({ keep: 'none' }), model)
+  assert.equal(reopened.log.logEndOffset, log.logEndOffset)
+  await reopened.check()
+  await reopened.log.roll()
+  while ((await reopened.compact()).hasMore);
+  assert.equal((await reopened.check()).replacedCount, 0)
+  assert.deepEqual([...subject.corruptions, ...reopened.corruptions], [])
 }
 
 /** The crash outcomes to test. `killed` is a crash of the process only. */
-function losses(stop: number, all: boolean): (CrashLoss | 'killed')[] {
+function losses(crashPoint: number, all: boolean): (CrashLoss | 'killed')[] {
   const others: (CrashLoss | 'killed')[] = [
     'killed',
     { keep: 'all' },
-    { keep: 'random', seed: stop * 3 },
+    { keep: 'random', seed: crashPoint * 3 },
     { keep: 'torn', bytes: 0.5 },
-    { keep: 'sectors', seed: stop },
-    { keep: 'random', seed: stop * 3 + 1 },
+    { keep: 'sectors', seed: crashPoint },
+    { keep: 'random', seed: crashPoint * 3 + 1 },
   ]
-  return [{ keep: 'none' }, ...(all ? others : [others[stop % others.length]!])]
+  return [{ keep: 'none' }, ...(all ? others : [others[crashPoint % others.length]!])]
 }
 
-/** Runs it and returns its figures in a line; throws at the first thing that is wrong. */
+/** Runs the suite and returns a one-line summary. Throws at the first failed check. */
 export async function crashCompaction(allLosses: boolean): Promise<string> {
   const { operations } = await runUntil(Number.POSITIVE_INFINITY)
   let cases = 0
-  for (let stop = 1; stop <= operations.length + 1; stop++) {
-    const { disk, written } = await runUntil(stop)
-    // Nothing was written before the first append: nothing to be checked.
+  for (let crashPoint = 1; crashPoint <= operations.length + 1; crashPoint++) {
+    const { disk, written } = await runUntil(crashPoint)
+    // A crash before the first append leaves nothing to check.
     if (written.model.endOffset === 0) continue
-    const at = `${stop}, before "${operations[stop - 1] ?? 'the end'}"`
-    for (const loss of losses(stop, allLosses)) {
+    const at = `${crashPoint}, before "${operations[crashPoint - 1] ?? 'the end'}"`
+    for (const loss of losses(crashPoint, allLosses)) {
       cases++
-      const found = loss === 'killed' ? disk.kill() : disk.crash(loss)
-      await checkFound(found, written).catch((cause: unknown) => {
+      const crashedDisk = loss === 'killed' ? disk.kill() : disk.crash(loss)
+      await checkRecovery(crashedDisk, written).catch((cause: unknown) => {
         throw new Error(
           `after a stop at ${at}, ${JSON.stringify(loss)}: ${cause instanceof Error ? cause.stack : cause}`,
           { cause },

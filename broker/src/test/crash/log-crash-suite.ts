@@ -1,6 +1,6 @@
 /**
- * The crash suite itself: stops the host at every write, sync, rename, create and remove of a workload, lets the disk
- * keep various parts of what was not synced, and checks what recovery makes of it.
+ * The log's crash suite. It crashes the host at every write, sync, rename, create and remove of a workload. For each
+ * crash point, the disk keeps different parts of the unsynced data, and the suite checks the recovered log.
  */
 import assert from 'node:assert/strict'
 import { verifySegment } from '../../log/segment-verify.ts'
@@ -13,9 +13,12 @@ import { DIRECTORY, LogWorkload, openLog } from './log-workload.ts'
 /** One task of the suite. */
 export interface CrashTask {
   readonly kind: 'workload' | 'recovery'
-  /** One workload for each. */
+  /** One workload runs for each seed. */
   readonly seeds: readonly number[]
-  /** Tries all losses at each point, and a killed process, instead of the loss of all that was not synced and one of the others in turn. */
+  /**
+   * Whether to test every kind of data loss at each crash point. Otherwise only two are tested: the loss of all
+   * unsynced data, and one of the other kinds in rotation.
+   */
   readonly allLosses: boolean
 }
 
@@ -52,7 +55,7 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
     model = new LogModel()
     model.reset(workload.pendingReset)
   } else {
-    assert.ok(workload.startMayBe.includes(log.logStartOffset), `the log starts at ${log.logStartOffset}`)
+    assert.ok(workload.possibleStartOffsets.includes(log.logStartOffset), `the log starts at ${log.logStartOffset}`)
     assert.ok(log.logEndOffset >= model.acknowledgedEnd, `${log.logEndOffset} < acknowledged ${model.acknowledgedEnd}`)
     assert.ok(log.logEndOffset <= model.endOffset, 'the log has more than was appended')
   }
@@ -62,16 +65,16 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
   await checkFiles(disk)
 
   // The recovered state is durable: a second crash that loses everything unsynced changes nothing.
-  const again = await openLog(disk.crash({ keep: 'none' }))
-  assert.equal(again.log.logEndOffset, log.logEndOffset)
-  assert.equal(again.log.logStartOffset, log.logStartOffset)
-  await assertMatchesModel(again.log, model)
+  const reopened = await openLog(disk.crash({ keep: 'none' }))
+  assert.equal(reopened.log.logEndOffset, log.logEndOffset)
+  assert.equal(reopened.log.logStartOffset, log.logStartOffset)
+  await assertMatchesModel(reopened.log, model)
 
   const survivors = new LogModel()
   survivors.reset(log.logStartOffset)
   survivors.batches = model.batches.filter((batch) => batch.endOffset <= log.logEndOffset)
   survivors.endOffset = log.logEndOffset
-  // Enough to pass the offset of any snapshot that the crash made stale.
+  // Append enough batches to pass the offset of any snapshot that the crash made stale.
   for (let index = 0; index < 4; index++) {
     const batch = dataBatch({ baseOffset: survivors.endOffset, epoch: 20, recordCount: 5, salt: 99 })
     log.append([batch])
@@ -92,7 +95,7 @@ async function checkFiles(disk: FakeFileSystem): Promise<void> {
   assert.equal(segments.at(-1)!.incompleteBytes, 0)
 }
 
-/** Runs the task and returns its figures in a line; throws at the first thing that is wrong. */
+/** Runs the task and returns a one-line summary. Throws at the first failed check. */
 export function runCrashTask(task: CrashTask): Promise<string> {
   return task.kind === 'workload' ? crashEverywhere(task) : crashRecoveries()
 }
@@ -107,18 +110,18 @@ async function crashEverywhere(task: CrashTask): Promise<string> {
       const kind = operation.split(' ')[0]!
       kinds.set(kind, (kinds.get(kind) ?? 0) + 1)
     }
-    for (let stop = 1; stop <= operations.length + 1; stop++) {
-      const { fileSystem, workload } = await runUntil(stop, seed)
+    for (let crashPoint = 1; crashPoint <= operations.length + 1; crashPoint++) {
+      const { fileSystem, workload } = await runUntil(crashPoint, seed)
       points++
-      for (const loss of losses(stop, task.allLosses)) {
-        const at = `stop ${stop} before "${operations[stop - 1] ?? 'end'}", ${JSON.stringify(loss)}, seed ${seed}`
+      for (const loss of losses(crashPoint, task.allLosses)) {
+        const at = `stop ${crashPoint} before "${operations[crashPoint - 1] ?? 'end'}", ${JSON.stringify(loss)}, seed ${seed}`
         await checkDisk(loss === 'killed' ? fileSystem.kill() : fileSystem.crash(loss), workload, at)
         cases++
       }
     }
   }
-  const split = [...kinds].map(([kind, count]) => `${kind} ${count}`).join(', ')
-  return `${points} crash points (${split}), ${cases} cases, ${cases * 3} recoveries checked`
+  const countsByKind = [...kinds].map(([kind, count]) => `${kind} ${count}`).join(', ')
+  return `${points} crash points (${countsByKind}), ${cases} cases, ${cases * 3} recoveries checked`
 }
 
 /** Stops recovery itself at each of its operations. */
@@ -126,30 +129,33 @@ async function crashRecoveries(): Promise<string> {
   const random = seededRandom(5)
   let cases = 0
   const operations = await operationsOf(1)
-  for (let stop = 5; stop <= operations.length; stop += 11) {
-    const { fileSystem, workload } = await runUntil(stop, 1)
-    for (let inner = 1; ; inner++) {
-      const disk = fileSystem.crash({ keep: 'random', seed: stop })
-      disk.stopAtOperation(inner)
-      if (await opens(disk)) break
+  for (let crashPoint = 5; crashPoint <= operations.length; crashPoint += 11) {
+    const { fileSystem, workload } = await runUntil(crashPoint, 1)
+    for (let recoveryCrashPoint = 1; ; recoveryCrashPoint++) {
+      const disk = fileSystem.crash({ keep: 'random', seed: crashPoint })
+      disk.stopAtOperation(recoveryCrashPoint)
+      if (await tryOpen(disk)) break
       const next = disk.crash({ keep: 'random', seed: Math.floor(random() * 1e9) })
-      await checkDisk(next, workload, `stop ${stop}, then ${inner} of recovery`)
+      await checkDisk(next, workload, `stop ${crashPoint}, then ${recoveryCrashPoint} of recovery`)
       cases++
     }
   }
   return `${cases} crashes during recovery`
 }
 
-async function runUntil(stop: number, seed: number): Promise<{ fileSystem: FakeFileSystem; workload: LogWorkload }> {
+async function runUntil(
+  crashPoint: number,
+  seed: number,
+): Promise<{ fileSystem: FakeFileSystem; workload: LogWorkload }> {
   const fileSystem = new FakeFileSystem()
-  fileSystem.stopAtOperation(stop)
+  fileSystem.stopAtOperation(crashPoint)
   const workload = new LogWorkload(fileSystem, seed)
   await workload.run()
   return { fileSystem, workload }
 }
 
 /** Whether the log opens before the host stops. */
-async function opens(disk: FakeFileSystem): Promise<boolean> {
+async function tryOpen(disk: FakeFileSystem): Promise<boolean> {
   try {
     await disk.makeDirectory('/data/topics')
     await openLog(disk)

@@ -31,11 +31,11 @@ export const CRASH_CONFIG: LogConfig = {
 }
 
 const PRODUCER_COUNT = 3
-const END_CHANCE = 0.3
-/** Batches at once. */
-const TRUNCATED_MAX = 9
+const MARKER_CHANCE = 0.3
+/** The maximum number of batches that one truncation removes. */
+const TRUNCATED_BATCHES_MAX = 9
 
-/** An open log with its owner's state and its model. */
+/** An open log, the state that its owner derives from it, and its recovery report. */
 export interface LogUnderTest {
   readonly log: PartitionLog
   readonly recent: RecentBatches
@@ -71,7 +71,7 @@ export async function openLog(fileSystem: FakeFileSystem, config: LogConfig = CR
 export class LogWorkload {
   readonly model: LogModel = new LogModel()
   /** The possible log starts: the last durable one, and one that may have become durable. */
-  startMayBe: number[] = [0]
+  possibleStartOffsets: number[] = [0]
   /** A reset that was in progress: the log may also be empty at this offset. */
   pendingReset: number | null = null
   readonly #fileSystem: FakeFileSystem
@@ -84,7 +84,7 @@ export class LogWorkload {
     this.#random = seededRandom(seed)
   }
 
-  /** Steps until done; errors after the stop of the host are the stop itself. */
+  /** Runs all steps. An error after the host has stopped is caused by the simulated crash, and is ignored. */
   async run(): Promise<void> {
     try {
       await this.#run()
@@ -107,13 +107,13 @@ export class LogWorkload {
     await this.#deleteTo(subject, Math.floor(this.model.endOffset / 2))
     await subject.log.roll()
     await this.#appendAndFlush(subject, 2)
-    // Nothing waits for these: a crash may lose them, a close may not.
+    // These batches are not flushed, so a crash may lose them. A clean close must keep them.
     this.#appendSome(subject, 2)
     await this.#close(subject)
     subject = await openLog(this.#fileSystem)
     await this.#appendAndFlush(subject, 6)
-    // Into a sealed segment, over a segment boundary.
-    await this.#truncate(subject, TRUNCATED_MAX)
+    // Truncate across a segment boundary, into a sealed segment.
+    await this.#truncate(subject, TRUNCATED_BATCHES_MAX)
     this.#epoch = 7
     this.#append(subject, leaderChangeBatch(this.model.endOffset, this.#epoch))
     await this.#appendAndFlush(subject, 4)
@@ -128,7 +128,7 @@ export class LogWorkload {
     await this.#appendAndFlush(subject, 7)
     await subject.log.roll()
     await this.#appendAndFlush(subject, 2)
-    // To where a segment begins whose batches must not come back.
+    // Reset to the base offset of an existing segment. That segment's batches must not reappear after a crash.
     await this.#reset(subject, subject.log.segments[1]!.baseOffset)
     this.#epoch = 11
     await this.#appendAndFlush(subject, 2)
@@ -142,10 +142,10 @@ export class LogWorkload {
   }
 
   #appendSome(subject: LogUnderTest, count: number): void {
-    for (let index = 0; index < count; index++) this.#append(subject, this.#maybeEnd() ?? this.#data())
+    for (let index = 0; index < count; index++) this.#append(subject, this.#maybeMarker() ?? this.#randomDataBatch())
   }
 
-  #data(): Buffer {
+  #randomDataBatch(): Buffer {
     const isLarge = this.#random() < 0.15
     const producerId = Math.floor(this.#random() * PRODUCER_COUNT * 2)
     return dataBatch({
@@ -168,29 +168,29 @@ export class LogWorkload {
     await this.#appendAndFlush(subject, 1)
   }
 
-  /** The end of an open transaction, now and then. */
-  #maybeEnd(): Buffer | null {
+  /** Sometimes returns a marker that ends the oldest open transaction; otherwise null. */
+  #maybeMarker(): Buffer | null {
     const { endOffset: baseOffset } = this.model
     const [oldest] = this.model.transactionsUpTo(baseOffset).open
-    if (oldest === undefined || this.#random() > END_CHANCE) return null
+    if (oldest === undefined || this.#random() > MARKER_CHANCE) return null
     const [producerId, firstOffset] = oldest
     const isCommit = this.#random() < 0.3
     return markerBatch({ baseOffset, epoch: this.#epoch, producerId, isCommit, firstOffset })
   }
 
   async #appendAndFlush(subject: LogUnderTest, count: number): Promise<void> {
-    for (let left = count; left > 0; ) {
-      const now = Math.min(left, 1 + Math.floor(this.#random() * 3))
-      this.#appendSome(subject, now)
-      left -= now
+    for (let remainingCount = count; remainingCount > 0; ) {
+      const roundCount = Math.min(remainingCount, 1 + Math.floor(this.#random() * 3))
+      this.#appendSome(subject, roundCount)
+      remainingCount -= roundCount
       const flushes = [subject.log.flush()]
       // It may reject before it is awaited.
       flushes[0]!.catch(() => undefined)
-      if (this.#random() < 0.4 && left > 0) {
+      if (this.#random() < 0.4 && remainingCount > 0) {
         // A batch that is pending while the flush, and perhaps a checkpoint, is in flight.
         for (let turns = Math.floor(this.#random() * 60); turns > 0; turns--) await null
         this.#appendSome(subject, 1)
-        left--
+        remainingCount--
         // If a flush is requested, a large batch is written concurrently with the sync in flight.
         if (this.#random() < 0.6) flushes.push(subject.log.flush())
       }
@@ -200,8 +200,8 @@ export class LogWorkload {
     }
     this.model.acknowledgedEnd = Math.max(this.model.acknowledgedEnd, await subject.log.flush())
     // Batches this far back are no longer truncated.
-    const committedEnd = this.model.batches.at(-TRUNCATED_MAX)?.baseOffset ?? subject.log.logStartOffset
-    subject.log.transactions.committed(toOffset(committedEnd))
+    const committedEnd = this.model.batches.at(-TRUNCATED_BATCHES_MAX)?.baseOffset ?? subject.log.logStartOffset
+    subject.log.transactions.markCommitted(toOffset(committedEnd))
   }
 
   /** Drops the last `count` batches. */
@@ -214,9 +214,9 @@ export class LogWorkload {
 
   async #deleteTo(subject: LogUnderTest, offset: number): Promise<void> {
     const start: Offset = toOffset(offset)
-    this.startMayBe = [...this.startMayBe, start]
+    this.possibleStartOffsets = [...this.possibleStartOffsets, start]
     await subject.log.deleteTo(start)
-    this.startMayBe = [start]
+    this.possibleStartOffsets = [start]
   }
 
   async #reset(subject: LogUnderTest, offset: number): Promise<void> {
@@ -224,7 +224,7 @@ export class LogWorkload {
     await subject.log.resetTo(toOffset(offset), { epoch: subject.log.lastEpoch, startOffset: toOffset(offset - 1) })
     this.pendingReset = null
     this.model.reset(offset)
-    this.startMayBe = [offset]
+    this.possibleStartOffsets = [offset]
     subject.recent.restore(null)
   }
 

@@ -1,6 +1,6 @@
 /**
- * Three replicas under faults: power losses in the middle of a write, killed processes, broken links, lost and reordered
- * messages. A failure names its seed.
+ * Runs three replicas under faults: power losses in the middle of a write, killed processes, broken links, lost and
+ * reordered messages. A failure reports its seed.
  */
 import assert from 'node:assert/strict'
 import type { ReplicaId } from '../../replication/raft-ids.ts'
@@ -13,7 +13,7 @@ import { SetWorkload } from '../../testing/set-workload.ts'
 const BROKERS = [1, 2, 3]
 const ALL_BROKERS = [1, 2, 3, 4, 5]
 
-function lossOf(random: () => number): CrashLoss | null {
+function randomLoss(random: () => number): CrashLoss | null {
   const seed = Math.floor(random() * 1e9)
   const losses: (CrashLoss | null)[] = [
     { keep: 'none' },
@@ -26,6 +26,7 @@ function lossOf(random: () => number): CrashLoss | null {
   return losses[Math.floor(random() * losses.length)]!
 }
 
+/** Injects and removes faults, like a nemesis in Jepsen. */
 class Nemesis {
   readonly #set: ReplicaSet
   readonly #brokerIds: readonly number[]
@@ -36,10 +37,10 @@ class Nemesis {
   }
 
   /** Injects a fault or removes one, at random; crashes hosts that have stopped at a disk operation. */
-  async strike(): Promise<void> {
+  async step(): Promise<void> {
     const { random, hosts } = this.#set
     for (const { brokerId, environment, fileSystem } of hosts.values()) {
-      if (environment !== null && fileSystem.stopped) this.#set.crash(brokerId, lossOf(random))
+      if (environment !== null && fileSystem.stopped) this.#set.crash(brokerId, randomLoss(random))
     }
     const brokerId = this.#brokerIds[Math.floor(random() * this.#brokerIds.length)]!
     const host = this.#set.host(brokerId)
@@ -67,7 +68,7 @@ class Nemesis {
   }
 
   #crash(brokerId: number): void {
-    if (this.#set.host(brokerId).environment !== null) this.#set.crash(brokerId, lossOf(this.#set.random))
+    if (this.#set.host(brokerId).environment !== null) this.#set.crash(brokerId, randomLoss(this.#set.random))
   }
 }
 
@@ -86,13 +87,13 @@ async function startRun(seed: number, brokerIds: readonly number[]): Promise<Fau
   return { set, workload: new SetWorkload(set, { batchCount: 100, valueBytes }), nemesis: new Nemesis(set, brokerIds) }
 }
 
-async function injectFaults({ set, workload, nemesis }: FaultRun, also: () => Promise<void>): Promise<void> {
+async function injectFaults({ set, workload, nemesis }: FaultRun, afterEachStep: () => Promise<void>): Promise<void> {
   for (let step = 0; step < 120; step++) {
     workload.step()
     for (let round = Math.floor(set.random() * 4); round >= 0; round--) await set.deliverOnce()
     if (set.random() < 0.7) await set.clock.advance(100, set.settle)
-    await nemesis.strike()
-    await also()
+    await nemesis.step()
+    await afterEachStep()
   }
 }
 
@@ -128,8 +129,8 @@ async function forEachSeed(seeds: readonly number[], run: (seed: number) => Prom
 }
 
 /**
- * No acknowledged batch may be lost, repeated or reordered, and all logs must be the same bytes.
- * @returns batches acknowledged.
+ * Checks under faults that no acknowledged batch is lost, repeated or reordered, and that all logs end up identical.
+ * @returns the number of acknowledged batches.
  */
 export async function runFaults(seeds: readonly number[]): Promise<number> {
   return await forEachSeed(seeds, async (seed) => {
@@ -162,12 +163,12 @@ class Operator {
 
   async act(): Promise<void> {
     const { random } = this.#set
-    const isSettled = this.reconcile()
+    const hasReachedTarget = this.reconcile()
     if (random() < 0.08) this.#target = shuffled(ALL_BROKERS, random).slice(0, 3)
-    else if (isSettled && random() < 0.1) this.#loseDisk()
+    else if (hasReachedTarget && random() < 0.1) this.#loseDisk()
   }
 
-  /** @returns whether the leader says that the members are those requested. */
+  /** Moves the replicas toward the target. Returns whether the leader reports that the target is reached. */
   reconcile(): boolean {
     const { leaderId } = this.#set
     for (const { partition } of this.#set.hosts.values()) partition?.reconcile(this.target)
@@ -187,11 +188,11 @@ class Operator {
 }
 
 function shuffled(ids: readonly number[], random: () => number): number[] {
-  const rest = [...ids]
-  return Array.from(ids, () => rest.splice(Math.floor(random() * rest.length), 1)[0]!)
+  const remaining = [...ids]
+  return Array.from(ids, () => remaining.splice(Math.floor(random() * remaining.length), 1)[0]!)
 }
 
-/** The same must hold while members change and disks are lost, and the change must be completed. */
+/** Like {@link runFaults}, but also changes the members and loses disks. The last membership change must complete. */
 export async function runMemberChanges(
   seeds: readonly number[],
 ): Promise<{ readonly acknowledged: number; readonly lostCount: number }> {

@@ -10,27 +10,27 @@ const VALUE_BYTES = 128 * 1024
 const CONFIGS = { 'segment.bytes': String(2 * MEBIBYTE) }
 
 /**
- * Plays it through.
+ * Runs the scenario: fills the disk three times, frees space in a different way each time, and restarts the broker.
  * @param diskBytes size of the disk, some tens of MiB.
  */
-export async function playFullDisk(broker: TestBroker, diskBytes: number): Promise<void> {
-  const story = new Story(broker, diskBytes)
-  await story.create('kept')
-  for (let count = 0; count < 3; count++) await story.write('kept')
-  for (const makeRoom of [deleteRecords, lowerRetention, deleteTopic]) {
-    await story.create('large')
-    const end = await story.fill('large')
-    await story.goesOn(`made-before-${makeRoom.name}`)
-    await makeRoom(story.client, end)
-    await waitFor(async () => (await story.write('kept')) === null, `room after ${makeRoom.name}`)
-    if (makeRoom !== deleteTopic) await deleteTopic(story.client)
+export async function runFullDiskScenario(broker: TestBroker, diskBytes: number): Promise<void> {
+  const scenario = new Scenario(broker, diskBytes)
+  await scenario.create('kept')
+  for (let count = 0; count < 3; count++) await scenario.write('kept')
+  for (const freeSpace of [deleteRecords, lowerRetention, deleteTopic]) {
+    await scenario.create('large')
+    const end = await scenario.fill('large')
+    await scenario.assertUsableWhileFull(`made-before-${freeSpace.name}`)
+    await freeSpace(scenario.client, end)
+    await waitFor(async () => (await scenario.write('kept')) === null, `room after ${freeSpace.name}`)
+    if (freeSpace !== deleteTopic) await deleteTopic(scenario.client)
   }
-  story.client[Symbol.dispose]()
+  scenario.client[Symbol.dispose]()
   await broker.restart()
-  const again = new Story(broker, diskBytes)
-  await again.holds('kept', story.written.get('kept') ?? 0)
-  assert.equal(await again.write('kept'), null)
-  again.client[Symbol.dispose]()
+  const afterRestart = new Scenario(broker, diskBytes)
+  await afterRestart.assertHasRecords('kept', scenario.written.get('kept') ?? 0)
+  assert.equal(await afterRestart.write('kept'), null)
+  afterRestart.client[Symbol.dispose]()
 }
 
 async function deleteRecords(client: WireClient, end: number): Promise<void> {
@@ -46,7 +46,7 @@ async function deleteTopic(client: WireClient): Promise<void> {
   await client.call(AdminService.deleteTopic, { name: 'large' })
 }
 
-class Story {
+class Scenario {
   readonly client: WireClient
   /** Acknowledged records by topic. */
   readonly written = new Map<string, number>()
@@ -64,7 +64,7 @@ class Story {
 
   /**
    * Writes a record.
-   * @returns the reason why not, or null.
+   * @returns the error's reason if the write was rejected, or null.
    */
   async write(topic: string): Promise<string | null> {
     const records = [{ value: Buffer.alloc(VALUE_BYTES, this.written.get(topic)) }]
@@ -75,7 +75,7 @@ class Story {
   }
 
   /**
-   * Writes until the disk takes no more.
+   * Writes until the broker reports a full disk.
    * @returns the number of records.
    */
   async fill(topic: string): Promise<number> {
@@ -89,18 +89,18 @@ class Story {
   }
 
   /** Checks that on a full disk the problem is reported, records can be read, and topics can be created. */
-  async goesOn(newTopic: string): Promise<void> {
+  async assertUsableWhileFull(newTopic: string): Promise<void> {
     const { brokers, problems } = await this.client.call(MetadataService.describeCluster, {})
     assert.match(problems.join('\n'), /its disk has \d+ of \d+ MiB free, \d+ MiB of them in reserve: it rejects writes/)
     const { diskFreeBytes, diskBytes } = brokers[0]!
     assert.equal(diskBytes, this.#diskBytes)
     assert.ok(diskFreeBytes! > 0 && diskFreeBytes! < diskBytes! / 3)
-    await this.holds('kept', this.written.get('kept')!)
+    await this.assertHasRecords('kept', this.written.get('kept')!)
     await this.create(newTopic)
     assert.equal(await this.write(newTopic), 'DISK_FULL')
   }
 
-  async holds(topic: string, count: number): Promise<void> {
+  async assertHasRecords(topic: string, count: number): Promise<void> {
     assert.ok(count > 0)
     const values = await readUpTo(this.client, topic, count)
     assert.ok(values.length >= count, `${topic} has ${values.length} of ${count} records`)

@@ -1,10 +1,10 @@
-/** Plays the full disk on a real one; started by full-disk.test.ts where it can mount. */
+/** Runs the full-disk scenario on a real, small file system. full-disk.test.ts starts it if mounting is possible. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { mountSmallDisk, unmountSmallDisk } from '../../testing/disk/small-disk.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { playFullDisk } from './full-disk-story.ts'
+import { runFullDiskScenario } from './full-disk-story.ts'
 
 const DISK_BYTES = 24 * 1024 * 1024
 
@@ -12,7 +12,7 @@ const dataDir = await mkdtemp(join(tmpdir(), 'stratalog-full-disk-'))
 await mountSmallDisk(dataDir, DISK_BYTES)
 try {
   await using broker = await startTestBroker({ dataDir })
-  await playFullDisk(broker, DISK_BYTES)
+  await runFullDiskScenario(broker, DISK_BYTES)
 } finally {
   await unmountSmallDisk(dataDir)
   await rm(dataDir, { recursive: true })

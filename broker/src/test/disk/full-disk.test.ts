@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { spawnWithSmallDisks, whyNoSmallDisks } from '../../testing/disk/small-disk.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { playFullDisk } from './full-disk-story.ts'
+import { runFullDiskScenario } from './full-disk-story.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
 const DISK_BYTES = 24 * 1024 * 1024
@@ -30,5 +30,5 @@ test('the same on a disk in memory', async () => {
   const fileSystem = new FakeFileSystem()
   fileSystem.resizeDisk(DISK_BYTES)
   await using broker = await startTestBroker({ dependencies: { fileSystem } })
-  await playFullDisk(broker, DISK_BYTES)
+  await runFullDiskScenario(broker, DISK_BYTES)
 })

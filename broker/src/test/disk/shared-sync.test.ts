@@ -4,12 +4,14 @@ import { statfsSync } from 'node:fs'
 import { release, tmpdir } from 'node:os'
 import { type TestContext, test } from 'node:test'
 import { AdminService, ProduceService } from '@stratalog/proto'
-import { FILE_SYSTEMS, reportsAllSyncErrors } from '../../storage/shared-sync.ts'
+import { reportsAllSyncErrors, SUPPORTED_FILE_SYSTEM_TYPES } from '../../storage/shared-sync.ts'
 import { KeptRecords } from '../../testing/kept-records.ts'
 
 const PARTITION_COUNT = 64
 const canShare =
-  process.platform === 'linux' && reportsAllSyncErrors(release()) && FILE_SYSTEMS.has(statfsSync(tmpdir()).type)
+  process.platform === 'linux' &&
+  reportsAllSyncErrors(release()) &&
+  SUPPORTED_FILE_SYSTEM_TYPES.has(statfsSync(tmpdir()).type)
 const skip = !canShare && 'syncfs is used only on ext4 and XFS, from Linux 5.17'
 
 /**

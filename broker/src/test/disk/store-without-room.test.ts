@@ -33,7 +33,7 @@ test('records are accepted, metadata changes fail immediately, and all resumes o
   await waiting
   await core.createTopic('after')
   assert.deepEqual(
-    core.logged.filter(({ level }) => level === 'error').map(({ message }) => message),
+    core.logLines.filter(({ level }) => level === 'error').map(({ message }) => message),
     ['a write to the store has failed; reopening the store'],
   )
   const again = await startOn(store.crash(), fileSystem.crash({ keep: 'none' }))
@@ -51,5 +51,5 @@ test('a broker stops though its store refuses writes, and ends for nothing else'
   await clock.advance(500)
   await core.produce('t', clientBatch('a'))
   await core.stop()
-  assert.ok(core.logged.every(({ message }) => message !== 'the broker cannot go on'))
+  assert.ok(core.logLines.every(({ message }) => message !== 'the broker cannot go on'))
 })

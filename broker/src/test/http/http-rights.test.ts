@@ -135,7 +135,7 @@ test('each operation is denied with all permissions except those that it needs',
   const found: string[] = []
   for (const key of needed) {
     const anyOf = JSON.parse(key) as RightName[]
-    const enough = (right: RightName): boolean => expectedRefusal({ needs: [{ anyOf, refusal: 29 }] }, [right]) === null
+    const enough = (right: RightName): boolean => expectedRefusal({ needs: [{ anyOf, denial: 29 }] }, [right]) === null
     const others = RIGHTS.filter((right) => !enough(right))
     const group = rows.filter(({ needs }) => needs.some((need) => JSON.stringify(need.anyOf) === key))
     found.push(...(await differences(group, others)))

@@ -64,7 +64,7 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
   await setAcl(admin, 'allow', ['topic'])
   const scene = new Scene(broker, 'sessions', ALICE)
   t.after(() => scene.close())
-  const writer = await scene.kafka(ADMIN_CREDENTIALS)
+  const writer = await scene.connectKafka(ADMIN_CREDENTIALS)
   const metric = async (name: string): Promise<number> => {
     const { text } = await requestHttp(broker.bootstrap, '/metrics', { headers: ADMIN })
     return Number(new RegExp(`^stratalog_${name} (.*)$`, 'm').exec(text)![1])
@@ -75,7 +75,7 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
   }
   const sessionOn = async (name: string): Promise<Session> => {
     const { topicId } = (await writer.call(Metadata, 12, { topics: [{ name }] })).topics[0]!
-    return new Session(await scene.kafka(), name, topicId)
+    return new Session(await scene.connectKafka(), name, topicId)
   }
   /** Probes with the next epoch and a version without topic ids, which changes nothing. */
   const untilWaiting = async ({ id, epoch }: Session, topic: string): Promise<void> => {
@@ -125,7 +125,7 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
     assert.equal(await session.fetch(), 'FETCH_SESSION_ID_NOT_FOUND')
     await writer.call(Fetch, 17, { sessionId: session.id, sessionEpoch: -1 })
     await produce(topic, 1)
-    session.client = await scene.kafka()
+    session.client = await scene.connectKafka()
     assert.deepEqual(await session.fetch(), ['1 ends at 1 with records'])
   })
 

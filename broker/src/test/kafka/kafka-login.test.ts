@@ -89,7 +89,7 @@ test('a client with the right password is served as its user', async (t) => {
   await client.call(Metadata, 9, {})
   assert.deepEqual(callers, ['alice'])
   assert.deepEqual(
-    logins.audited.map(({ event, principal }) => [event, principal]),
+    logins.auditEvents.map(({ event, principal }) => [event, principal]),
     [['login', 'User:alice']],
   )
   // The session has no expiry, so it is not renewed; the connection stays open.
@@ -143,7 +143,7 @@ test('a wrong password and an unknown user get the same answer, late, and then t
     assert.ok(performance.now() - answeredMs >= 300)
   }
   assert.deepEqual(
-    logins.audited.map(({ event, details }) => [event, details['reason']]),
+    logins.auditEvents.map(({ event, details }) => [event, details['reason']]),
     [
       ['refused', WRONG],
       ['refused', WRONG],
@@ -169,7 +169,7 @@ test('what is not in order closes the connection without an answer', async (t) =
   const speechless = await connect()
   await speechless.call(ApiVersions, 0, {})
   await refused(speechless, speechless.call(Metadata, 9, {}))
-  assert.match(String(logins.audited[0]?.details['reason']), /security\.protocol=SASL_SSL/)
+  assert.match(String(logins.auditEvents[0]?.details['reason']), /security\.protocol=SASL_SSL/)
   const curious = await connect()
   await curious.call(ApiVersions, 0, {})
   await refused(curious, curious.call(ApiVersions, 0, {}))

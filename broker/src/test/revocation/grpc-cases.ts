@@ -1,4 +1,4 @@
-/** The gRPC methods that stream or wait. */
+/** Revocation test cases for the gRPC methods that stream or wait. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { type ClientDuplexStream, Metadata } from '@grpc/grpc-js'
@@ -18,22 +18,22 @@ import {
 } from '@stratalog/proto'
 import { clientBatch } from '../../testing/client-batches.ts'
 import { WireStream, waitFor } from '../../testing/clients/wire-client.ts'
-import { ADMIN, LONG_WAIT_MS, nameOf, outcomeOf, type Resource, type RevocationCase, type Scene } from './scene.ts'
+import { ADMIN, errorNameOf, LONG_WAIT_MS, outcomeOf, type Resource, type RevocationCase, type Scene } from './scene.ts'
 
 type ErrorDetail = stratalog.v1.ErrorDetail.$Properties | null | undefined
 type FetchStream = WireStream<stratalog.v1.FetchRequest.$Properties, stratalog.v1.FetchResponse>
 
 const MIB = 1024 * 1024
-const bytes = (message: Buffer): Buffer => message
+const identityCodec = (message: Buffer): Buffer => message
 
-/** The first error in a message of the stream, or the one that ends it. */
+/** Returns the code of the first error in a message of the stream, or of the error that ends the stream. */
 async function errorOf<Out>(
   stream: WireStream<never, Out>,
   find: (message: Out) => ErrorDetail = () => null,
 ): Promise<string> {
   const code = await stream.next(find, 'an error').then(
     (detail) => fromErrorDetail(detail).code,
-    () => nameOf(stream.ending),
+    () => errorNameOf(stream.ending),
   )
   stream.cancel()
   return code
@@ -49,7 +49,7 @@ async function startFetch(stream: FetchStream, topic: string): Promise<{ outcome
   return { outcome: fetchError(stream) }
 }
 
-/** @returns resolves when the broker has closed the data connection. */
+/** Opens a data connection. The returned `closed` resolves when the broker has closed it. */
 async function connectData(scene: Scene, ticket: Uint8Array): Promise<{ closed: Promise<unknown> }> {
   const socket = connect(Number(scene.broker.bootstrap.split(':')[1]), '127.0.0.1').on('error', () => undefined)
   scene.defer(() => socket.destroy())
@@ -58,7 +58,7 @@ async function connectData(scene: Scene, ticket: Uint8Array): Promise<{ closed: 
   return { closed: new Promise((resolve) => socket.once('close', resolve)) }
 }
 
-function unary<In>(
+function unaryCase<In>(
   method: RpcMethod<In, unknown, never, unknown>,
   needs: readonly Resource[],
   prepareRequest: (scene: Scene) => NoInfer<In> | Promise<NoInfer<In>>,
@@ -151,7 +151,7 @@ const RECORDS: readonly RevocationCase[] = [
         stream.send({ batches })
         return await errorOf(stream, ({ acks }) => acks[0]?.error)
       }
-      return { outcome: writeAgain().catch(nameOf) }
+      return { outcome: writeAgain().catch(errorNameOf) }
     },
   },
   {
@@ -167,7 +167,7 @@ const RECORDS: readonly RevocationCase[] = [
       return { outcome: closed.then(() => errorOf(stream)) }
     },
   },
-  unary(ProduceService.produceRecords, ['topic'], async (scene) => {
+  unaryCase(ProduceService.produceRecords, ['topic'], async (scene) => {
     await scene.exhaustQuotas()
     return { topic: scene.name, records: [{ value: Buffer.from('late') }] }
   }),
@@ -188,41 +188,41 @@ const QUEUES: readonly RevocationCase[] = [
       },
   },
   {
-    ...unary(QueuesService.takeJobs, ['topic', 'group'], ({ name }) => ({
+    ...unaryCase(QueuesService.takeJobs, ['topic', 'group'], ({ name }) => ({
       start: { queue: name },
       waitMs: LONG_WAIT_MS,
     })),
     takesJobs: true,
   },
-  unary(QueuesService.requestJob, ['topic'], ({ name }) => ({ queue: name, timeoutMs: LONG_WAIT_MS })),
-  unary(QueuesService.peekJobs, ['topic', 'group'], async (scene) => {
+  unaryCase(QueuesService.requestJob, ['topic'], ({ name }) => ({ queue: name, timeoutMs: LONG_WAIT_MS })),
+  unaryCase(QueuesService.peekJobs, ['topic', 'group'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name }
   }),
-  unary(QueueAdminService.listJobs, ['topic', 'group'], async (scene) => {
+  unaryCase(QueueAdminService.listJobs, ['topic', 'group'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name }
   }),
-  unary(QueueAdminService.getJob, ['topic', 'group'], async (scene) => {
+  unaryCase(QueueAdminService.getJob, ['topic', 'group'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name, id: 'x' }
   }),
-  unary(QueuesService.delayJobs, ['topic'], async (scene) => {
+  unaryCase(QueuesService.delayJobs, ['topic'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name, jobs: [{ delayMs: 1000, value: Buffer.from('late') }] }
   }),
-  unary(QueueAdminService.listDelayedJobs, ['topic'], async (scene) => {
+  unaryCase(QueueAdminService.listDelayedJobs, ['topic'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name }
   }),
-  unary(BackupService.exportDelayedJobs, ['topic'], async (scene) => {
+  unaryCase(BackupService.exportDelayedJobs, ['topic'], async (scene) => {
     await scene.exhaustQuotas()
     return { queue: scene.name }
   }),
 ]
 
 const GROUPS: readonly RevocationCase[] = [
-  unary(GroupsService.fetchOffsets, ['group'], async (scene) => {
+  unaryCase(GroupsService.fetchOffsets, ['group'], async (scene) => {
     await stageOffset(scene)
     return { groupId: scene.name, partitions: [{ topic: scene.name, partitions: [0] }] }
   }),
@@ -279,10 +279,10 @@ const METADATA: readonly RevocationCase[] = [
   ...['v1', 'v1alpha'].map((version): RevocationCase => {
     const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`
     const codecs = {
-      requestSerialize: bytes,
-      requestDeserialize: bytes,
-      responseSerialize: bytes,
-      responseDeserialize: bytes,
+      requestSerialize: identityCodec,
+      requestDeserialize: identityCodec,
+      responseSerialize: identityCodec,
+      responseDeserialize: identityCodec,
     }
     return {
       operation: path,

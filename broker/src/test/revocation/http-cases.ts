@@ -1,4 +1,4 @@
-/** The HTTP operations that stream, wait, or read a body for as long as the client takes to send it. */
+/** Revocation test cases for the HTTP operations that stream, wait, or read a slowly uploaded body. */
 import { once } from 'node:events'
 import { type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { WebSocket } from 'ws'
@@ -19,18 +19,18 @@ function errorIn(text: string): string {
 }
 
 /** Sends the headers. The outcome is known when the response has ended or broken off. */
-function send(scene: Scene, operation: string, query = ''): { sent: ClientRequest; outcome: Promise<string> } {
+function send(scene: Scene, operation: string, query = ''): { clientRequest: ClientRequest; outcome: Promise<string> } {
   const headers = { ...scene.headers, 'content-type': 'application/json' }
-  const sent = request(`http://${urlOf(scene, operation, query)}`, {
+  const clientRequest = request(`http://${urlOf(scene, operation, query)}`, {
     method: ROUTES.get(operation)!.method,
     headers,
     agent: false,
   })
-  scene.defer(() => sent.destroy())
+  scene.defer(() => clientRequest.destroy())
   const outcome = new Promise<string>((resolve) => {
     let text: string | null = null
-    sent.on('error', (error) => resolve(text === null ? String(error) : errorIn(text)))
-    sent.once('response', (response: IncomingMessage) => {
+    clientRequest.on('error', (error) => resolve(text === null ? String(error) : errorIn(text)))
+    clientRequest.once('response', (response: IncomingMessage) => {
       text = ''
       response.on('data', (chunk: Buffer) => {
         text += chunk.toString()
@@ -38,73 +38,73 @@ function send(scene: Scene, operation: string, query = ''): { sent: ClientReques
       response.on('error', () => undefined).once('close', () => resolve(errorIn(text ?? '')))
     })
   })
-  return { sent, outcome }
+  return { clientRequest, outcome }
 }
 
-function waiting(operation: string, needs: readonly Resource[], query = ''): RevocationCase {
+function waitingCase(operation: string, needs: readonly Resource[], query = ''): RevocationCase {
   return {
     operation,
     needs,
     prepare: async (scene) => () => {
-      const { sent, outcome } = send(scene, operation, query)
-      sent.end()
+      const { clientRequest, outcome } = send(scene, operation, query)
+      clientRequest.end()
       return { outcome }
     },
   }
 }
 
-function overQuota(operation: string, needs: readonly Resource[]): RevocationCase {
-  const { prepare } = waiting(operation, needs)
+function overQuotaCase(operation: string, needs: readonly Resource[]): RevocationCase {
+  const { prepare } = waitingCase(operation, needs)
   return { operation, needs, prepare: (scene) => scene.exhaustQuotas().then(() => prepare(scene)) }
 }
 
-function streaming(operation: string, needs: readonly Resource[], query = ''): RevocationCase {
+function streamingCase(operation: string, needs: readonly Resource[], query = ''): RevocationCase {
   return {
     operation,
     needs,
     prepare: async (scene) => async () => {
-      const { sent, outcome } = send(scene, operation, query)
-      await once(sent.end(), 'response')
+      const { clientRequest, outcome } = send(scene, operation, query)
+      await once(clientRequest.end(), 'response')
       return { outcome }
     },
   }
 }
 
-/** A client that pauses within its body. Only `writeLines` checks a permission before it has all of it. */
-function uploading(operation: string, needs: readonly Resource[] = []): RevocationCase {
+/** A case whose client pauses in mid-upload. Only `writeLines` checks a permission before the body is complete. */
+function uploadingCase(operation: string, needs: readonly Resource[] = []): RevocationCase {
   return {
     operation,
     variant: 'during the upload',
     needs,
     prepare: async (scene) => () => {
-      const { sent, outcome } = send(scene, operation)
-      sent.write('{"value":1}\n')
+      const { clientRequest, outcome } = send(scene, operation)
+      clientRequest.write('{"value":1}\n')
       return { outcome }
     },
   }
 }
 
 export const HTTP_TAKE: RevocationCase = {
-  ...waiting('takeJobs', ['topic', 'group'], `waitMs=${LONG_WAIT_MS}`),
+  ...waitingCase('takeJobs', ['topic', 'group'], `waitMs=${LONG_WAIT_MS}`),
   takesJobs: true,
 }
 
 export const HTTP_CASES: readonly RevocationCase[] = [
   HTTP_TAKE,
-  waiting('readRecords', ['topic'], `partition=0&from=earliest&waitMs=${LONG_WAIT_MS / 2}`),
-  waiting('requestJob', ['topic'], `timeoutMs=${LONG_WAIT_MS}`),
-  overQuota('listSchedules', ['topic']),
-  overQuota('listDelayedJobs', ['topic']),
-  overQuota('searchRecords', ['topic']),
-  overQuota('readRecord', ['topic']),
-  overQuota('downloadValue', ['topic']),
-  overQuota('peekJobs', ['topic', 'group']),
-  overQuota('listJobs', ['topic', 'group']),
-  overQuota('getJob', ['topic', 'group']),
-  streaming('watchChanges', []),
-  streaming('tailRecords', ['topic']),
-  streaming('followRecords', ['topic']),
-  streaming('readLines', ['topic'], 'follow=true'),
+  waitingCase('readRecords', ['topic'], `partition=0&from=earliest&waitMs=${LONG_WAIT_MS / 2}`),
+  waitingCase('requestJob', ['topic'], `timeoutMs=${LONG_WAIT_MS}`),
+  overQuotaCase('listSchedules', ['topic']),
+  overQuotaCase('listDelayedJobs', ['topic']),
+  overQuotaCase('searchRecords', ['topic']),
+  overQuotaCase('readRecord', ['topic']),
+  overQuotaCase('downloadValue', ['topic']),
+  overQuotaCase('peekJobs', ['topic', 'group']),
+  overQuotaCase('listJobs', ['topic', 'group']),
+  overQuotaCase('getJob', ['topic', 'group']),
+  streamingCase('watchChanges', []),
+  streamingCase('tailRecords', ['topic']),
+  streamingCase('followRecords', ['topic']),
+  streamingCase('readLines', ['topic'], 'follow=true'),
   {
     operation: 'tailRecords',
     variant: 'on a WebSocket',
@@ -120,6 +120,8 @@ export const HTTP_CASES: readonly RevocationCase[] = [
       return { outcome: once(socket, 'close').then(() => errorIn(text)) }
     },
   },
-  uploading('writeLines', ['topic']),
-  ...['writeRecords', 'writeValue', 'putJob', 'requestJob', 'reportProgress'].map((operation) => uploading(operation)),
+  uploadingCase('writeLines', ['topic']),
+  ...['writeRecords', 'writeValue', 'putJob', 'requestJob', 'reportProgress'].map((operation) =>
+    uploadingCase(operation),
+  ),
 ]

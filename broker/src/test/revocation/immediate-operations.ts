@@ -1,6 +1,6 @@
 /**
- * The operations that need no revocation case. They are authorized when they begin, and wait only for the cluster to carry them out: a
- * change that was authorized is completed and acknowledged.
+ * The operations that need no revocation test case. They are authorized when they begin, and wait only for the cluster
+ * to carry them out. A change that was authorized is completed and acknowledged, even if the permission is revoked.
  *
  * An operation that streams, or waits for records, jobs or other clients, does not belong here. It needs a case.
  */

@@ -1,4 +1,4 @@
-/** The Kafka APIs that wait. */
+/** Revocation test cases for the Kafka APIs that wait. */
 import {
   Fetch,
   Heartbeat,
@@ -11,22 +11,25 @@ import {
 } from '@stratalog/kafka'
 import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
-import { ADMIN_CREDENTIALS, LONG_WAIT_MS, type Opened, type RevocationCase, type Scene } from './scene.ts'
+import { ADMIN_CREDENTIALS, LONG_WAIT_MS, type OpenCall, type RevocationCase, type Scene } from './scene.ts'
 
-const BYTES = 1_000_000
+const FETCH_BYTES_MAX = 1_000_000
 /** The last version in which a new member joins with one request. */
 const JOIN_VERSION = 3
 
-/** Kafka has no error for the end of a session: the response is empty or retriable, and the connection serves nothing more. */
-function opened(client: KafkaWireClient, errorCode: Promise<number>): Opened {
-  const judge = async (code: number): Promise<string> => {
+/**
+ * Derives a call's outcome from its error code. Kafka has no error for an ended session. Instead, the response is empty
+ * or retriable and further requests on the connection fail, which is reported here as SESSION_ENDED.
+ */
+function openCallOf(client: KafkaWireClient, errorCode: Promise<number>): OpenCall {
+  const classify = async (code: number): Promise<string> => {
     if (code !== 0 && code !== KAFKA_ERRORS.REBALANCE_IN_PROGRESS) return kafkaErrorName(code)
     return await client.call(Metadata, 12, { topics: [] }).then(
       () => 'a connection that is still served',
       () => 'SESSION_ENDED',
     )
   }
-  return { outcome: errorCode.then(judge, String) }
+  return { outcome: errorCode.then(classify, String) }
 }
 
 function join(client: KafkaWireClient, groupId: string, memberId = '') {
@@ -35,17 +38,17 @@ function join(client: KafkaWireClient, groupId: string, memberId = '') {
   return client.call(JoinGroup, JOIN_VERSION, { groupId, memberId, protocolType: 'test', protocols, ...timeouts })
 }
 
-/** Founds the group with a leader that then stays silent. */
+/** Creates the group with a leader that then sends no more requests on its own. */
 async function startLeader(scene: Scene) {
-  const leader = await scene.kafka(ADMIN_CREDENTIALS)
+  const leader = await scene.connectKafka(ADMIN_CREDENTIALS)
   const { memberId, generationId } = await join(leader, scene.name)
   const identity = { groupId: scene.name, memberId, generationId }
   await leader.call(SyncGroup, 3, identity)
   return { leader, identity }
 }
 
-export async function prepareShareFetch(scene: Scene): Promise<() => Opened> {
-  const client = await scene.kafka()
+export async function prepareShareFetch(scene: Scene): Promise<() => OpenCall> {
+  const client = await scene.connectKafka()
   const { topicId } = (await client.call(Metadata, 12, { topics: [{ name: scene.name }] })).topics[0]!
   const fetch = (shareSessionEpoch: number, maxWaitMs: number) =>
     client.call(ShareFetch, 2, {
@@ -53,14 +56,14 @@ export async function prepareShareFetch(scene: Scene): Promise<() => Opened> {
       memberId: 'm',
       shareSessionEpoch,
       maxWaitMs,
-      maxBytes: BYTES,
+      maxBytes: FETCH_BYTES_MAX,
       maxRecords: 10,
       topics: [{ topicId, partitions: [{ partitionIndex: 0 }] }],
     })
   await fetch(0, 0)
   return () => {
     const response = fetch(1, LONG_WAIT_MS)
-    return opened(
+    return openCallOf(
       client,
       response.then(({ errorCode, responses }) => errorCode || (responses[0]?.partitions[0]?.errorCode ?? 0)),
     )
@@ -72,22 +75,24 @@ export const KAFKA_CASES: readonly RevocationCase[] = [
     operation: Fetch.name,
     needs: ['topic'],
     prepare: async (scene) => {
-      const client = await scene.kafka()
-      // One record is there, but not `minBytes`: the broker holds it while it waits.
+      const client = await scene.connectKafka()
+      // One record is less than `minBytes`, so the broker holds it back while the fetch waits.
       await scene.write('held')
-      const topics = [{ topic: scene.name, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: BYTES }] }]
+      const topics = [
+        { topic: scene.name, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: FETCH_BYTES_MAX }] },
+      ]
       const fetch = async (): Promise<number> => {
         const { responses } = await client.call(Fetch, 12, {
           maxWaitMs: LONG_WAIT_MS,
           minBytes: 1000,
-          maxBytes: BYTES,
+          maxBytes: FETCH_BYTES_MAX,
           topics,
         })
         const { errorCode, records } = responses[0]!.partitions[0]!
         if (records?.length) throw new Error('records were delivered')
         return errorCode
       }
-      return () => opened(client, fetch())
+      return () => openCallOf(client, fetch())
     },
   },
   { operation: ShareFetch.name, needs: ['topic', 'group'], takesJobs: true, prepare: prepareShareFetch },
@@ -96,9 +101,9 @@ export const KAFKA_CASES: readonly RevocationCase[] = [
     needs: ['group'],
     prepare: async (scene) => {
       await startLeader(scene)
-      const client = await scene.kafka()
+      const client = await scene.connectKafka()
       return () =>
-        opened(
+        openCallOf(
           client,
           join(client, scene.name).then(({ errorCode }) => errorCode),
         )
@@ -109,14 +114,14 @@ export const KAFKA_CASES: readonly RevocationCase[] = [
     needs: ['group'],
     prepare: async (scene) => {
       const { leader, identity } = await startLeader(scene)
-      const client = await scene.kafka()
+      const client = await scene.connectKafka()
       const joining = join(client, scene.name)
       await waitFor(async () => (await leader.call(Heartbeat, 3, identity)).errorCode !== 0, 'a rebalance')
       await join(leader, scene.name, identity.memberId)
       const { memberId, generationId } = await joining
       const sync = () => client.call(SyncGroup, 3, { groupId: scene.name, memberId, generationId })
       return () =>
-        opened(
+        openCallOf(
           client,
           sync().then(({ errorCode }) => errorCode),
         )

@@ -1,4 +1,4 @@
-/** The parts of the revocation test: a secured broker, a user with every permission, and what a case sees of them. */
+/** Fixtures of the revocation test: a secured broker's settings, ACL helpers, and the context of each test case. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,8 +16,8 @@ export type Resource = 'topic' | 'group' | 'cluster'
 export type Headers = Readonly<Record<string, string>>
 export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string }
 
-/** An operation that is open. `outcome` is the name of the error that ends it, or a description of what happened instead. */
-export interface Opened {
+/** A call in progress. `outcome` is the name of the error that ends it, or describes what happened instead. */
+export interface OpenCall {
   readonly outcome: Promise<string>
 }
 
@@ -25,14 +25,14 @@ export interface RevocationCase {
   /** A gRPC path, the name of a Kafka API, or the id of an HTTP operation. */
   readonly operation: string
   readonly variant?: string
-  /** A denial on each of these must end it. The end of its session always must. */
+  /** A deny ACL on any one of these resources must end the call. The end of its session must always end it. */
   readonly needs: readonly Resource[]
-  /** Whether it waits for jobs, which others must then get with their first attempt. */
+  /** Whether the call waits for jobs. After the revocation, other workers must receive them as first attempts. */
   readonly takesJobs?: true
-  /** Whether its connection accepts no passwords. */
+  /** Whether the call's connection accepts only tokens, not passwords. */
   readonly needsToken?: true
   /** @returns the function that opens exactly one call. */
-  prepare(scene: Scene): Promise<() => Opened | Promise<Opened>>
+  prepare(scene: Scene): Promise<() => OpenCall | Promise<OpenCall>>
 }
 
 export const ADMIN_CREDENTIALS: Credentials = { user: 'admin', password: 'secret' }
@@ -74,17 +74,17 @@ export async function setAcl(
 }
 
 export function outcomeOf(call: Promise<unknown>): Promise<string> {
-  return call.then(() => 'a response', nameOf)
+  return call.then(() => 'a response', errorNameOf)
 }
 
-export function nameOf(error: unknown): string {
+export function errorNameOf(error: unknown): string {
   return isStratalogError(error) ? error.code : String(error)
 }
 
-/** One for each case. */
+/** The context of one test case: the broker, the user's clients, and their cleanup. */
 export class Scene {
   readonly broker: TestBroker
-  /** The name of its topic, group and client id. */
+  /** Used as the case's topic name, group id and client id. */
   readonly name: string
   /** The user's authentication headers. */
   readonly headers: Headers
@@ -119,8 +119,8 @@ export class Scene {
     for (const cleanup of this.#cleanups.splice(0)) cleanup()
   }
 
-  /** An authenticated connection. */
-  async kafka(credentials: Credentials = this.#credentials): Promise<KafkaWireClient> {
+  /** Opens an authenticated Kafka connection. */
+  async connectKafka(credentials: Credentials = this.#credentials): Promise<KafkaWireClient> {
     const client = await KafkaWireClient.connect(this.broker.bootstrap)
     this.defer(() => client[Symbol.dispose]())
     const [mechanism, message] =
@@ -152,7 +152,7 @@ export class Scene {
     await reader.call('readRecords', { topic: this.name, partition: 0, from: 'earliest' })
   }
 
-  /** Keeps a call open whose wait the broker limits to seconds, by repeating it. */
+  /** Repeats a call until it fails or is revoked. For calls whose wait the broker limits to a few seconds. */
   async repeat(call: () => Promise<unknown>): Promise<string> {
     for (let isFirst = true; ; isFirst = false) {
       const outcome = await outcomeOf(call())

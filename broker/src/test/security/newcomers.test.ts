@@ -37,7 +37,7 @@ async function start(t: TestContext, unauthenticatedMax = 50) {
   })
   t.after(() => files.close())
   const served = await startServedCore(t, {
-    unauthenticatedMax: unauthenticatedMax,
+    unauthenticatedMax,
     clients: { login: { ...NO_LOGINS, auth: 'required', failureDelayMs: 100 } },
     tls: { isRequired: false, clientCertificates: 'none', files, principalOf: () => null },
   })

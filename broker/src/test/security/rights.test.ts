@@ -76,7 +76,7 @@ test('without any right, no answer tells the id of a topic, or the name that bel
   for (const row of ROWS) {
     const texts = textsIn(await row.send(cluster)).join(' ')
     const isById = row.remark === 'by id'
-    const isList = row.needs.some(({ refusal }) => refusal === 'left out')
+    const isList = row.needs.some(({ denial }) => denial === 'left out')
     const tellsId = !isById && texts.includes(cluster.topicId)
     const tellsName = (isById || isList) && texts.includes(TOPIC)
     if (tellsId || tellsName) found.push(`${row.request} ${row.remark}: ${texts}`)

@@ -28,7 +28,7 @@ interface Read {
   readonly nextOffset: number
 }
 
-/** A log of single-offset batches of `batchBytes` each. Offsets in `control` are not served. */
+/** A log of single-offset batches of `batchBytes` each. Offsets in `controlOffsets` are not served. */
 export class MemoryPartition implements ReadablePartition, SearchablePartition {
   readonly topicId: Buffer = Buffer.alloc(16)
   readonly traffic: PartitionTraffic = new PartitionTraffic(new BrokerTraffic())
@@ -36,7 +36,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
   highWatermark = 0
   uncommittedCount = 0
   batchBytes = 100
-  readonly control: Set<number> = new Set()
+  readonly controlOffsets: Set<number> = new Set()
   unavailable: StratalogError | null = null
   failure: unknown = null
   readCount = 0
@@ -48,7 +48,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
 
   bounds(): PartitionBounds {
     let visibleEnd = this.highWatermark
-    while (visibleEnd > 0 && this.control.has(visibleEnd - 1)) visibleEnd--
+    while (visibleEnd > 0 && this.controlOffsets.has(visibleEnd - 1)) visibleEnd--
     const { logStartOffset, highWatermark } = this
     return {
       logStartOffset,
@@ -64,17 +64,17 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     this.readCount++
     if (this.failure !== null) throw this.failure
     let next = offset
-    while (this.control.has(next)) next++
+    while (this.controlOffsets.has(next)) next++
     let bytes = 0
     while (
       next < this.highWatermark &&
-      !this.control.has(next) &&
+      !this.controlOffsets.has(next) &&
       (bytes === 0 || (bytes < enoughBytes && bytes + this.batchBytes <= maxBytes))
     ) {
       bytes += this.batchBytes
       next++
     }
-    while (this.control.has(next)) next++
+    while (this.controlOffsets.has(next)) next++
     if (admission?.admit(bytes) === false) return { bytes: null, nextOffset: offset }
     return { bytes: bytes === 0 ? null : Buffer.alloc(bytes), nextOffset: next }
   }
@@ -139,6 +139,7 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
     return () => this.#listeners.delete(listener)
   }
 
+  /** Applies a change to this partition and notifies the `onAdvance` listeners. */
   change(change: (partition: this) => void): void {
     change(this)
     for (const listener of this.#listeners) listener()
@@ -150,12 +151,13 @@ export interface TestFetchStream {
   readonly call: MemoryStreamCall<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>
   readonly session: FetchStreamHandler
   readonly fetch: FetchApi
+  /** Creates a topic's partition with the given number of committed records. */
   readonly partition: (topic: string, records: number) => MemoryPartition
   readonly request: (request: stratalog.v1.FetchRequest.$Properties) => void
   /** Runs all pending work without backpressure, and returns the data that was sent. */
   readonly settle: () => Promise<Data[]>
   readonly clock: { nowMs: number; writeCount: number }
-  readonly passTime: (ms: number) => void
+  readonly advanceClock: (ms: number) => void
   readonly budget: FetchMemory
   readonly quotas: TestQuotas
 }
@@ -171,7 +173,7 @@ export function open(
 ): TestFetchStream {
   const partitions = new Map<string, MemoryPartition>()
   const clock = { nowMs: 0, writeCount: 0 }
-  const { time, passTime } = timersOf(clock)
+  const { time, advanceClock } = timersOf(clock)
   const budget = new FetchMemory(options.memoryBytes ?? 1e9, time)
   const call = new MemoryStreamCall<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>(
     memoryConnection(options.outstandingBytes ?? 1e9, null, budget),
@@ -183,7 +185,7 @@ export function open(
     quotas,
     registry: { get: (topic) => partitions.get(topic) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') },
     image: () => EMPTY_IMAGE,
-    internalTopics: { present: (_context, _queries, stored) => stored },
+    internalTopics: { translateResponse: (_context, _queries, stored) => stored },
     rack: '',
     selectsReplicas: true,
     errors: { of: (error) => error, otherLeaderOf: () => null },
@@ -223,13 +225,13 @@ export function open(
     }
     return data
   }
-  return { call, session, fetch, partition, request, settle, clock, passTime, budget, quotas }
+  return { call, session, fetch, partition, request, settle, clock, advanceClock, budget, quotas }
 }
 
-/** Timers that run when `passTime` moves the clock. */
+/** Timers that run when `advanceClock` moves the clock. */
 function timersOf(clock: { nowMs: number }): {
   readonly time: QuotasOptions['clock']
-  readonly passTime: (ms: number) => void
+  readonly advanceClock: (ms: number) => void
 } {
   let timers: { readonly dueMs: number; readonly task: () => void }[] = []
   const time: QuotasOptions['clock'] = {
@@ -240,13 +242,13 @@ function timersOf(clock: { nowMs: number }): {
       return () => undefined
     },
   }
-  const passTime = (ms: number): void => {
+  const advanceClock = (ms: number): void => {
     clock.nowMs += ms
     const due = timers.filter(({ dueMs }) => dueMs <= clock.nowMs)
     timers = timers.filter(({ dueMs }) => dueMs > clock.nowMs)
     for (const { task } of due) task()
   }
-  return { time, passTime }
+  return { time, advanceClock }
 }
 
 export const bytesOf = (data: readonly Data[]): number =>

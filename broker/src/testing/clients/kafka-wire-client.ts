@@ -5,8 +5,8 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { type Api, type Draft, decodeResponse, encodeRequest, SIZE_BYTES } from '@stratalog/kafka'
 
 interface ResponseWaiter {
-  readonly take: (frame: Buffer) => void
-  readonly fail: (error: Error) => void
+  readonly resolve: (frame: Buffer) => void
+  readonly reject: (error: Error) => void
 }
 
 export class KafkaWireClient implements Disposable {
@@ -22,7 +22,7 @@ export class KafkaWireClient implements Disposable {
     socket.on('data', (chunk: Buffer) => this.#onData(chunk))
     socket.on('error', () => {})
     socket.on('close', () => {
-      for (const { fail } of this.#waiting.splice(0)) fail(new Error('the broker has closed the connection'))
+      for (const { reject } of this.#waiting.splice(0)) reject(new Error('the broker has closed the connection'))
     })
   }
 
@@ -61,9 +61,9 @@ export class KafkaWireClient implements Disposable {
 
   /** Waits for the next response that no earlier caller is waiting for. Resolves without the size prefix. */
   nextFrame(): Promise<Buffer> {
-    return new Promise((take, fail) => {
-      if (this.socket.destroyed) fail(new Error('the connection is closed'))
-      else this.#waiting.push({ take, fail })
+    return new Promise((resolve, reject) => {
+      if (this.socket.destroyed) reject(new Error('the connection is closed'))
+      else this.#waiting.push({ resolve, reject })
     })
   }
 
@@ -78,7 +78,7 @@ export class KafkaWireClient implements Disposable {
       if (this.#received.length < end) return
       const frame = this.#received.subarray(SIZE_BYTES, end)
       this.#received = this.#received.subarray(end)
-      this.#waiting.shift()?.take(frame)
+      this.#waiting.shift()?.resolve(frame)
     }
   }
 }

@@ -24,7 +24,7 @@ export interface ReadTarget {
 /** Resolves when the record has arrived, and rejects if the connection is lost first. */
 export type ProtocolReader = (target: ReadTarget) => Promise<void>
 
-const GROUP_RESOURCE = 32
+const GROUP_RESOURCE_TYPE = 32
 const WAIT_MS = 30_000
 const FIRST_RECORD = { partition: 0, offset: 0 }
 
@@ -46,13 +46,13 @@ async function kafkaFetch({ address, topic, valueBytes }: ReadTarget): Promise<v
   using client = await KafkaWireClient.connect(address)
   const topics = [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1024 }] }]
   const { responses } = await client.call(Fetch, 12, { maxWaitMs: WAIT_MS, minBytes: 1, maxBytes: 1024, topics })
-  assertHas(responses[0]?.partitions[0]?.records, valueBytes)
+  assertReceivedAtLeast(responses[0]?.partitions[0]?.records, valueBytes)
 }
 
 async function shareFetch({ address, topic, valueBytes, group }: ReadTarget): Promise<void> {
   using client = await KafkaWireClient.connect(address)
   const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }]
-  const resources = [{ resourceType: GROUP_RESOURCE, resourceName: group, configs }]
+  const resources = [{ resourceType: GROUP_RESOURCE_TYPE, resourceName: group, configs }]
   assert.equal((await client.call(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode, 0)
   const { topicId } = (await client.call(Metadata, 12, { topics: [{ name: topic }] })).topics[0]!
   const { responses } = await client.call(ShareFetch, 2, {
@@ -66,7 +66,7 @@ async function shareFetch({ address, topic, valueBytes, group }: ReadTarget): Pr
     batchSize: 1,
     topics: [{ topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: [] }] }],
   })
-  assertHas(responses[0]?.partitions[0]?.records, valueBytes)
+  assertReceivedAtLeast(responses[0]?.partitions[0]?.records, valueBytes)
 }
 
 async function fetchStream({ address, topic, valueBytes }: ReadTarget): Promise<void> {
@@ -106,7 +106,7 @@ async function webSocket({ address, topic, valueBytes }: ReadTarget): Promise<vo
     socket.on('close', () => reject(new Error('the WebSocket was closed')))
   })
   socket.terminate()
-  assertHas(message, valueBytes)
+  assertReceivedAtLeast(message, valueBytes)
 }
 
 async function queueWorker({ address, topic, valueBytes, group }: ReadTarget): Promise<void> {
@@ -127,7 +127,10 @@ async function queueTake({ address, topic, valueBytes, group }: ReadTarget): Pro
   assert.equal(jobs[0]?.value?.length, valueBytes)
 }
 
-function assertHas(records: Uint8Array | readonly Uint8Array[] | null | undefined, valueBytes: number): void {
+function assertReceivedAtLeast(
+  records: Uint8Array | readonly Uint8Array[] | null | undefined,
+  valueBytes: number,
+): void {
   const bytes = [records ?? []].flat().reduce((sum, { length }) => sum + length, 0)
   assert.ok(bytes >= valueBytes, `${bytes} bytes arrived`)
 }

@@ -4,7 +4,7 @@
  * A file has durable bytes and an ordered list of changes that exist only in the page cache. A crash keeps a subset of
  * those changes, in order: none, all, a random part, or with the last one torn. As on Linux, a later sync does not
  * persist the changes of a failed sync. Directory entries are journaled, and a crash keeps a prefix of the journal.
- * Deterministic by seed.
+ * Each change has a *serial*, its sequence number among all changes to the disk. Deterministic by seed.
  */
 import { FileBytes } from './file-bytes.ts'
 
@@ -116,7 +116,7 @@ export class FakeInode {
     return this.#changes.at(-1)?.serial ?? -1
   }
 
-  /** Returns the file as it is after a crash. */
+  /** Returns the file as it is after a crash. `tornSerial` identifies the write that `loss` may tear. */
   afterCrash(loss: CrashLoss, random: () => number, tornSerial: number): FakeInode {
     const kept = this.#durable.clone()
     const last = loss.keep === 'sectors' && loss.each === true ? this.lastWriteSerial : tornSerial
@@ -235,7 +235,7 @@ export class FakeNames {
   /** Makes the journal durable up to the directory's last change, because a journal commits in order. */
   sync(directory: string): void {
     const last = this.#journal.findLastIndex((entry) => entry.directories.includes(directory))
-    for (const { change } of this.#journal.splice(0, last + 1)) applyName(this.#durable, change)
+    for (const { change } of this.#journal.splice(0, last + 1)) applyNameChange(this.#durable, change)
   }
 
   /** The newest change that a crash may undo. */
@@ -246,7 +246,7 @@ export class FakeNames {
   /** Makes the journal durable up to and including `newest`. Does nothing if that change is already durable. */
   syncUpTo(newest: JournalEntry | null): void {
     const last = newest === null ? -1 : this.#journal.indexOf(newest)
-    for (const { change } of this.#journal.splice(0, last + 1)) applyName(this.#durable, change)
+    for (const { change } of this.#journal.splice(0, last + 1)) applyNameChange(this.#durable, change)
   }
 
   /** Returns the entries after a crash, with each inode mapped by `successor`. */
@@ -254,7 +254,7 @@ export class FakeNames {
     const kept =
       loss.keep === 'none' ? 0 : loss.keep === 'random' ? Math.floor(random() * (this.#journal.length + 1)) : Infinity
     const names = new Map(this.#durable)
-    for (const { change } of this.#journal.slice(0, kept)) applyName(names, change)
+    for (const { change } of this.#journal.slice(0, kept)) applyNameChange(names, change)
     const result = new FakeNames()
     for (const [path, inode] of names) {
       const next = inode === null ? null : successor(inode)
@@ -281,14 +281,14 @@ export class FakeNames {
     for (const directory of directories) this.#changeCounts.set(directory, (this.#changeCounts.get(directory) ?? 0) + 1)
     this.#journal.push({ directories, change })
     const isDirectoryRenamed = change.kind === 'rename' && this.current.get(change.from) === null
-    applyName(this.current, change)
+    applyNameChange(this.current, change)
     if (isDirectoryRenamed) {
       this.#renamedDirectoryCount++
       this.#directories = null
     } else if (change.kind === 'link') this.#addToDirectoryCache(change.path)
     else {
-      const gone = change.kind === 'unlink' ? change.path : change.from
-      this.#directories?.get(parentOf(gone))?.delete(gone)
+      const removedPath = change.kind === 'unlink' ? change.path : change.from
+      this.#directories?.get(parentOf(removedPath))?.delete(removedPath)
       if (change.kind === 'rename') this.#addToDirectoryCache(change.to)
     }
   }
@@ -302,7 +302,7 @@ export class FakeNames {
   }
 }
 
-function applyName(names: Map<string, FakeInode | null>, change: NameChange): void {
+function applyNameChange(names: Map<string, FakeInode | null>, change: NameChange): void {
   if (change.kind === 'link') names.set(change.path, change.inode)
   else if (change.kind === 'unlink') names.delete(change.path)
   else {

@@ -302,15 +302,15 @@ export class FakeFileSystem implements FileSystem {
 
   #disk(): HandleDisk {
     return {
-      turn: (operation, bytes) => this.#awaitDisk(operation, bytes),
+      awaitDisk: (operation, bytes) => this.#awaitDisk(operation, bytes),
       injectFailure: (operation, path) => this.#injectFailure(operation, path),
-      read: (bytes) => {
+      countRead: (bytes) => {
         this.counters.reads++
         this.counters.readBytes += bytes
       },
       mutate: (operation) => this.#mutate(operation),
       nextSerial: () => this.#serial++,
-      queued: (sync) => this.#syncQueue?.register(sync) ?? sync,
+      throughSyncQueue: (sync) => this.#syncQueue?.register(sync) ?? sync,
       takeSpace: (bytes) => this.#takeSpace(bytes),
       sync: async (path) => {
         await this.#heldSyncs
@@ -320,7 +320,7 @@ export class FakeFileSystem implements FileSystem {
         const code = this.#failingDatasyncs.shift()
         if (code !== undefined) throw fileError(code, 'fdatasync', path)
       },
-      closed: () => {
+      onClosed: () => {
         this.#openCount--
       },
     }
@@ -395,16 +395,16 @@ export class FakeFileSystem implements FileSystem {
 
 /** The part of the file system that a handle needs. */
 interface HandleDisk {
-  turn(operation?: DiskOperation, bytes?: number): Promise<void>
+  awaitDisk(operation?: DiskOperation, bytes?: number): Promise<void>
   injectFailure(operation: DiskOperation, path: string): void
-  read(bytes: number): void
+  countRead(bytes: number): void
   mutate(operation: string): void
   nextSerial(): number
   takeSpace(bytes: number): number
   /** Routes the syncs of one handle through the sync queue, if there is one. */
-  queued(sync: Sync): Sync
+  throughSyncQueue(sync: Sync): Sync
   sync(path: string): Promise<void>
-  closed(): void
+  onClosed(): void
 }
 
 class FakeFileHandle implements FileHandle {
@@ -420,22 +420,22 @@ class FakeFileHandle implements FileHandle {
     this.#inode = inode
     this.#readonly = isReadonly
     this.#disk = disk
-    this.datasync = disk.queued(() => this.#datasync())
+    this.datasync = disk.throughSyncQueue(() => this.#datasync())
   }
 
   async read(buffer: Uint8Array, position: number): Promise<number> {
-    await this.#disk.turn('read', buffer.length)
+    await this.#disk.awaitDisk('read', buffer.length)
     this.#assertUsable(false, 'read')
     this.#disk.injectFailure('read', this.path)
     const { content } = this.#inode
     const bytes = Math.max(0, Math.min(buffer.length, content.length - position))
     buffer.set(content.subarray(position, position + bytes))
-    this.#disk.read(bytes)
+    this.#disk.countRead(bytes)
     return bytes
   }
 
   async write(buffers: readonly Uint8Array[], position: number): Promise<void> {
-    await this.#disk.turn(
+    await this.#disk.awaitDisk(
       'write',
       buffers.reduce((sum, { length }) => sum + length, 0),
     )
@@ -456,7 +456,7 @@ class FakeFileHandle implements FileHandle {
   }
 
   async #datasync(): Promise<void> {
-    await this.#disk.turn()
+    await this.#disk.awaitDisk()
     this.#assertUsable(false, 'fdatasync')
     this.#disk.mutate(`datasync ${this.path}`)
     const { lastSerial } = this.#inode
@@ -466,13 +466,13 @@ class FakeFileHandle implements FileHandle {
       this.#inode.loseUpTo(lastSerial)
       throw error
     }
-    await this.#disk.turn()
+    await this.#disk.awaitDisk()
     if (this.#inode.takeUnreportedLoss()) throw fileError('EIO', 'fdatasync', this.path)
     this.#inode.syncUpTo(lastSerial)
   }
 
   async truncate(length: number): Promise<void> {
-    await this.#disk.turn()
+    await this.#disk.awaitDisk()
     this.#assertUsable(true, 'ftruncate')
     if (length === this.#inode.content.length) return
     this.#disk.mutate(`truncate ${this.path} ${length}`)
@@ -480,14 +480,14 @@ class FakeFileHandle implements FileHandle {
   }
 
   async size(): Promise<number> {
-    await this.#disk.turn()
+    await this.#disk.awaitDisk()
     return this.#inode.content.length
   }
 
   async close(): Promise<void> {
     this.#assertUsable(false, 'close')
     this.#open = false
-    this.#disk.closed()
+    this.#disk.onClosed()
     await null
   }
 
@@ -498,10 +498,10 @@ class FakeFileHandle implements FileHandle {
 
 /** Memoizes by inode, so that an inode with several names is mapped only once. */
 function memoized(make: (inode: FakeInode) => FakeInode): (inode: FakeInode) => FakeInode {
-  const made = new Map<FakeInode, FakeInode>()
+  const cache = new Map<FakeInode, FakeInode>()
   return (inode) => {
-    const known = made.get(inode) ?? make(inode)
-    made.set(inode, known)
+    const known = cache.get(inode) ?? make(inode)
+    cache.set(inode, known)
     return known
   }
 }

@@ -53,7 +53,7 @@ export class FaultyFileSystem implements FileSystem {
   setFaults(faults: DiskFaults): void {
     this.#faults = faults
     if (faults.hangs === true) this.#hanging.hang()
-    else this.#hanging.fail()
+    else this.#hanging.endHangWithFailure()
   }
 
   async open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
@@ -103,7 +103,7 @@ export class FaultyFileSystem implements FileSystem {
     this.refuseWrite(path)
     this.refuseGrowth(path)
     await this.beforeSync(path)
-    await this.#hanging.responsive()
+    await this.#hanging.whenResponsive()
     await this.#disk.writeFileAtomic(path, bytes)
   }
 
@@ -111,7 +111,7 @@ export class FaultyFileSystem implements FileSystem {
     this.refuseHandle(path)
     await this.beforeSync(path)
     if (this.syncLies(path)) return
-    await this.#hanging.responsive()
+    await this.#hanging.whenResponsive()
     await this.#disk.syncDirectory(path)
   }
 
@@ -159,7 +159,7 @@ export class FaultyFileSystem implements FileSystem {
   }
 }
 
-/** A file handle that applies the active faults. Logs are append-only, so every write counts as growing the file. */
+/** A file handle that injects the active faults. Logs are append-only, so every write counts as growing the file. */
 class FaultyHandle implements FileHandle {
   readonly #fileSystem: FaultyFileSystem
   readonly #file: FileHandle

@@ -33,7 +33,7 @@ export class HangingDisk {
   }
 
   /** Ends a hang with a failed write-back. Does nothing if the disk does not hang. */
-  fail(): void {
+  endHangWithFailure(): void {
     if (this.#hang === null) return
     for (const file of this.#files) file.loseUnsynced()
     this.#hasUnreportedError = true
@@ -42,14 +42,14 @@ export class HangingDisk {
   }
 
   /** Resolves as soon as the disk is not hanging. */
-  async responsive(): Promise<void> {
+  async whenResponsive(): Promise<void> {
     await this.#hang?.promise
   }
 
   /** Wraps an open file so that hangs and failed write-backs affect it. */
   async adopt(handle: FileHandle): Promise<FileHandle> {
     const syncSeparately: Sync = async () => {
-      await this.responsive()
+      await this.whenResponsive()
       file.reportLoss()
       await file.writeBack()
     }
@@ -61,7 +61,7 @@ export class HangingDisk {
   }
 
   async #syncAll(): Promise<boolean> {
-    await this.responsive()
+    await this.whenResponsive()
     if (this.#hasUnreportedError) {
       this.#hasUnreportedError = false
       throw writeBackError('syncfs', '/')
@@ -78,7 +78,7 @@ class HangingFile implements FileHandle {
   #sizeBytes: number
   /** The number of leading bytes that have been written back to the real disk. A failure does not affect them. */
   #writtenBackBytes: number
-  #syncCount = 0
+  #pendingSyncCount = 0
   #hasUnreportedLoss = false
 
   constructor(handle: FileHandle, sizeBytes: number, sync: Sync, onClose: () => void) {
@@ -94,7 +94,7 @@ class HangingFile implements FileHandle {
   }
 
   get awaitsSync(): boolean {
-    return this.#syncCount > 0
+    return this.#pendingSyncCount > 0
   }
 
   read(buffer: Uint8Array, position: number): Promise<number> {
@@ -112,11 +112,11 @@ class HangingFile implements FileHandle {
   }
 
   async datasync(): Promise<void> {
-    this.#syncCount++
+    this.#pendingSyncCount++
     try {
       await this.#sync()
     } finally {
-      this.#syncCount--
+      this.#pendingSyncCount--
     }
   }
 

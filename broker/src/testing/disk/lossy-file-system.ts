@@ -77,8 +77,8 @@ export class LossyFileSystem implements FileSystem {
       lostBytes += lost.bytes
       if (lost.isTorn) tornPaths.push(file.path)
     }
-    const keptNames = Math.floor(random() * (this.#journal.length + 1))
-    const undone = this.#journal.splice(keptNames).reverse()
+    const keptChangeCount = Math.floor(random() * (this.#journal.length + 1))
+    const undone = this.#journal.splice(keptChangeCount).reverse()
     for (const change of undone) await change.undo()
     return { lostChangeCount, lostBytes, tornPaths, undoneNameCount: undone.length }
   }
@@ -90,8 +90,8 @@ export class LossyFileSystem implements FileSystem {
     if (file === undefined || !file.isOpen) {
       // One real handle backs all handles of the file, so it must be writable regardless of the first caller's mode.
       const handle = await this.#disk.open(path, { create: isNew })
-      const raced = this.#files.get(path)
-      if (raced?.isOpen) await handle.close()
+      const concurrentlyOpened = this.#files.get(path)
+      if (concurrentlyOpened?.isOpen) await handle.close()
       else {
         file = new LossyFile(path, handle, await handle.size(), () => this.#forget(file!))
         this.#files.set(path, file)
@@ -121,35 +121,35 @@ export class LossyFileSystem implements FileSystem {
     await this.#blockIfStopped()
     // For a directory, fail with the real file system's error.
     if ((await this.#isDirectory(path)) === true) return unlink(path)
-    const kept = this.#nextTrashPath()
-    await rename(path, kept)
+    const trashPath = this.#nextTrashPath()
+    await rename(path, trashPath)
     this.#detach(path)
     this.#addToJournal(
       [dirname(path)],
-      () => rename(kept, path),
-      () => rm(kept, { force: true }),
+      () => rename(trashPath, path),
+      () => rm(trashPath, { force: true }),
     )
   }
 
   async removeDirectory(path: string): Promise<void> {
     await this.#blockIfStopped()
     if (!(await this.#disk.exists(path))) return
-    const kept = this.#nextTrashPath()
-    await rename(path, kept)
+    const trashPath = this.#nextTrashPath()
+    await rename(path, trashPath)
     for (const name of [...this.#files.keys()]) if (name.startsWith(path + sep)) this.#detach(name)
     this.#addToJournal(
       [dirname(path)],
-      () => rename(kept, path),
-      () => rm(kept, { recursive: true, force: true }),
+      () => rename(trashPath, path),
+      () => rm(trashPath, { recursive: true, force: true }),
     )
   }
 
   async rename(from: string, to: string): Promise<void> {
     await this.#blockIfStopped()
     const replaces = (await this.#isDirectory(to)) === false && (await this.#disk.exists(from))
-    const kept = this.#nextTrashPath()
+    const trashPath = this.#nextTrashPath()
     // Hard-link the old file first, so that the replacement stays atomic even if the process is killed.
-    if (replaces) await link(to, kept)
+    if (replaces) await link(to, trashPath)
     await this.#disk.rename(from, to)
     this.#detach(to)
     for (const [name, file] of [...this.#files]) {
@@ -162,10 +162,10 @@ export class LossyFileSystem implements FileSystem {
       [dirname(from), dirname(to)],
       async () => {
         await rename(to, from)
-        if (replaces) await rename(kept, to)
+        if (replaces) await rename(trashPath, to)
       },
       async () => {
-        if (replaces) await rm(kept, { force: true })
+        if (replaces) await rm(trashPath, { force: true })
       },
     )
   }
@@ -253,10 +253,10 @@ class LossyHandle implements FileHandle {
   readonly #blockIfStopped: () => Promise<unknown>
   #open = true
 
-  constructor(file: LossyFile, isReadonly: boolean, running: () => Promise<unknown>) {
+  constructor(file: LossyFile, isReadonly: boolean, blockIfStopped: () => Promise<unknown>) {
     this.#file = file
     this.#readonly = isReadonly
-    this.#blockIfStopped = running
+    this.#blockIfStopped = blockIfStopped
   }
 
   get path(): string {

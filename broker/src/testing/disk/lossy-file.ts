@@ -26,7 +26,7 @@ export class LossyFile {
   #changes: Change[] = []
   #size: number
   #handleCount = 0
-  #isNamed = true
+  #isLinked = true
   #isOpen = true
   #syncing: Promise<void> = Promise.resolve()
 
@@ -58,7 +58,7 @@ export class LossyFile {
 
   /** Marks the file as unlinked, so its unsynced changes are dropped when the last handle closes. */
   abandon(): void {
-    this.#isNamed = false
+    this.#isLinked = false
     void this.#closeIfUnused().catch(() => {})
   }
 
@@ -73,13 +73,13 @@ export class LossyFile {
   }
 
   async read(buffer: Uint8Array, position: number): Promise<number> {
-    const wanted = Math.max(0, Math.min(buffer.length, this.#size - position))
-    const target = buffer.subarray(0, wanted)
+    const readableBytes = Math.max(0, Math.min(buffer.length, this.#size - position))
+    const target = buffer.subarray(0, readableBytes)
     const changes = [...this.#changes]
-    const present = await this.#handle.read(target, position)
-    target.fill(0, present)
+    const bytesRead = await this.#handle.read(target, position)
+    target.fill(0, bytesRead)
     for (const change of changes) overlay(target, position, change)
-    return wanted
+    return readableBytes
   }
 
   /** Writes and syncs the changes made so far. On a disk error they stay in memory. */
@@ -120,7 +120,7 @@ export class LossyFile {
   }
 
   async #closeIfUnused(): Promise<void> {
-    if (!this.#isOpen || this.#handleCount > 0 || (this.#isNamed && this.#changes.length > 0)) return
+    if (!this.#isOpen || this.#handleCount > 0 || (this.#isLinked && this.#changes.length > 0)) return
     this.#isOpen = false
     this.#onClosed()
     await this.#handle.close()

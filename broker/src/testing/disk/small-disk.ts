@@ -46,12 +46,12 @@ export function rootSeenBy({ pid }: ChildProcess): string {
 }
 
 /** Creates the directory and mounts an empty disk of `bytes` on it. */
-export async function mountSmallDisk(folder: string, bytes: number): Promise<void> {
-  await mkdir(folder, { recursive: true })
-  await run('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', folder])
+export async function mountSmallDisk(directory: string, bytes: number): Promise<void> {
+  await mkdir(directory, { recursive: true })
+  await run('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', directory])
 }
 
 /** Unmounts a disk and discards its content. */
-export async function unmountSmallDisk(folder: string): Promise<void> {
-  await run('umount', ['--lazy', folder])
+export async function unmountSmallDisk(directory: string): Promise<void> {
+  await run('umount', ['--lazy', directory])
 }

@@ -4,7 +4,7 @@ import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { decodeEpochCheckpoint, encodeEpochCheckpoint } from '@stratalog/proto/segment-files'
 import { newMetaProperties, parseMetaProperties, renderMetaProperties } from '../../storage/data-directory.ts'
 
-const never = (): boolean => false
+const noErrorIsExpected = (): boolean => false
 
 const epochCheckpoint: FuzzTarget = {
   name: 'files/leader-epochs',
@@ -13,14 +13,14 @@ const epochCheckpoint: FuzzTarget = {
     return [encodeEpochCheckpoint(entries), encodeEpochCheckpoint([])]
   },
   parse: decodeEpochCheckpoint,
-  isRefusal: never,
+  isRefusal: noErrorIsExpected,
 }
 
 const metaProperties: FuzzTarget = {
   name: 'files/meta-properties',
   samples: () => [Buffer.from(renderMetaProperties(newMetaProperties(3, 'cluster')))],
   parse: (input) => parseMetaProperties(input.toString()),
-  isRefusal: never,
+  isRefusal: noErrorIsExpected,
 }
 
 export const fileTargets: readonly FuzzTarget[] = [epochCheckpoint, metaProperties]

@@ -12,7 +12,7 @@ import { decodeMetadataRecord, encodeMetadataRecord } from '../../metadata/metad
 import { MetadataError } from '../../metadata/metadata-error.ts'
 import { type MetadataRecord, newPartition } from '../../metadata/metadata-records.ts'
 import { StoreError } from '../../storage/key-value-store.ts'
-import { openValue, sealValue } from '../../storage/level-store.ts'
+import { sealValue, unsealValue } from '../../storage/level-store.ts'
 
 const TOPIC_ID = 'ab'.repeat(16)
 
@@ -93,7 +93,7 @@ const transactionRecords: FuzzTarget = {
 const storedValues: FuzzTarget = {
   name: 'state/stored-value',
   samples: () => [sealValue('key', Buffer.from('{"version":1}'))],
-  parse: (input) => openValue('store', 'key', input),
+  parse: (input) => unsealValue('store', 'key', input),
   isRefusal: (error) => error instanceof StoreError && error.code === 'STORE_VALUE_CORRUPT',
 }
 

@@ -106,8 +106,8 @@ export class CutPeers implements PeerNetwork {
 
   requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse> {
     for (const [brokerId, route] of this.#routes) {
-      const isThere = addressesOf(route).some(({ host, port }) => host === address.host && port === address.port)
-      if (isThere && this.#isCut(brokerId)) return Promise.reject(unreachable())
+      const hasAddress = addressesOf(route).some(({ host, port }) => host === address.host && port === address.port)
+      if (hasAddress && this.#isCut(brokerId)) return Promise.reject(unreachable())
     }
     return this.#inner.requestAt(address, kind, body, timeoutMs)
   }

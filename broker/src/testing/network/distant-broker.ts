@@ -8,6 +8,7 @@ export interface DistantBroker extends AsyncDisposable {
   readonly bootstrap: string
   /** The broker itself. Connections to its own address bypass the slow link. */
   readonly near: TestBroker
+  /** The slow link between clients and the broker. */
   readonly line: SlowLine
 }
 

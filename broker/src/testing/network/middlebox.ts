@@ -21,33 +21,34 @@ export interface BrokerBehindHost extends AsyncDisposable {
 
 const CUT_BYTES = 2 * 1024 * 1024
 
+/** Starts a test broker that advertises the address of the proxy in front of it. */
 export async function startBrokerBehindHost(treatment: DataTreatment): Promise<BrokerBehindHost> {
   let connectionCount = 0
   let dataBytes = 0
   const open = new Set<Socket>()
-  const server = createServer((near) => {
-    const far = connect(broker.broker.address.port, '127.0.0.1')
+  const server = createServer((clientSocket) => {
+    const brokerSocket = connect(broker.broker.address.port, '127.0.0.1')
     const end = (): void => {
-      near.destroy()
-      far.destroy()
+      clientSocket.destroy()
+      brokerSocket.destroy()
     }
     const count = ({ length }: Buffer): void => {
       dataBytes += length
-      if (treatment === 'cut' && near.bytesRead + far.bytesRead > CUT_BYTES) end()
-      if (treatment === 'cut at once' && far.bytesRead > 0) end()
+      if (treatment === 'cut' && clientSocket.bytesRead + brokerSocket.bytesRead > CUT_BYTES) end()
+      if (treatment === 'cut at once' && brokerSocket.bytesRead > 0) end()
     }
-    open.add(near)
-    for (const socket of [near, far]) socket.on('error', end).on('close', end)
-    near.once('data', (start: Buffer) => {
-      near.pause()
+    open.add(clientSocket)
+    for (const socket of [clientSocket, brokerSocket]) socket.on('error', end).on('close', end)
+    clientSocket.once('data', (start: Buffer) => {
+      clientSocket.pause()
       if (start.toString('latin1').startsWith(DATA_CONNECTION_START)) {
         connectionCount++
         if (treatment === 'refuse') end()
-        for (const socket of [near, far]) socket.on('data', count)
+        for (const socket of [clientSocket, brokerSocket]) socket.on('data', count)
       }
-      far.write(start)
-      near.pipe(far)
-      far.pipe(near)
+      brokerSocket.write(start)
+      clientSocket.pipe(brokerSocket)
+      brokerSocket.pipe(clientSocket)
     })
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')

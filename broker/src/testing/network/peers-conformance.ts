@@ -150,11 +150,14 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
       const { group, term } = message
       two.peers.send({ type: 'heartbeat-response', group, from: 2, to: 1, term, readRound: 0 })
     }
-    const before = { sent: frames(one), answered: frames(two) }
+    const before = { sent: raftFrameCount(one), answered: raftFrameCount(two) }
     for (let partition = 0; partition < 1_000; partition++) one.peers.send(heartbeat(groupOf(1, partition), ROUTE))
     await cluster.subject.until('all are answered', () => one.listener.messages.length === 1_000)
     assert.equal(two.listener.messages.length, 1_000)
-    assert.deepEqual({ sent: frames(one) - before.sent, answered: frames(two) - before.answered }, ONE_FRAME_EACH)
+    assert.deepEqual(
+      { sent: raftFrameCount(one) - before.sent, answered: raftFrameCount(two) - before.answered },
+      ONE_FRAME_EACH,
+    )
   },
 
   'an unsendable message is reported asynchronously': async (cluster) => {
@@ -253,8 +256,8 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     const { body: response, peer } = await runUntilSettled(pending)
     assert.equal(response.toString(), 'join?')
     assert.deepEqual(peer, two.identity)
-    const nobody = one.peers.requestAt(unusedAddress, 'echo', body(''), 5_000)
-    await rejectsWith(runUntilSettled(nobody), 'BROKER_NOT_AVAILABLE', new RegExp(String(unusedAddress.port)))
+    const toUnusedAddress = one.peers.requestAt(unusedAddress, 'echo', body(''), 5_000)
+    await rejectsWith(runUntilSettled(toUnusedAddress), 'BROKER_NOT_AVAILABLE', new RegExp(String(unusedAddress.port)))
     two.listener.handlers.set('never', () => new Promise(() => undefined))
     const unanswered = one.peers.requestAt(two.peers.address, 'never', body(''), 100)
     await rejectsWith(runUntilSettled(unanswered), 'REQUEST_TIMED_OUT', /never within 100 ms/)
@@ -319,11 +322,11 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     const [one, two] = await cluster.pair()
     await cluster.subject.runUntilSettled(two.peers.close())
     await cluster.subject.until('it is down', () => !one.peers.isUp(2))
-    const again = await cluster.add(2, { runs: ['first', 'second'] })
-    one.peers.setPeers(new Map([[2, again.peers.address]]))
+    const restarted = await cluster.add(2, { runs: ['first', 'second'] })
+    one.peers.setPeers(new Map([[2, restarted.peers.address]]))
     await cluster.subject.until('it is up', () => one.peers.isUp(2))
     one.peers.send(heartbeat(GROUP, ROUTE))
-    await cluster.subject.until('it has come', () => again.listener.messages.length === 1)
+    await cluster.subject.until('it has come', () => restarted.listener.messages.length === 1)
     assert.deepEqual(one.listener.events, ['up 2', 'down 2', 'up 2'])
   },
 
@@ -371,7 +374,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
 }
 
 /** Returns the number of frames with Raft messages that the member has sent. */
-function frames({ peers }: Member): number {
+function raftFrameCount({ peers }: Member): number {
   return peers.stats.raftFramesSent
 }
 

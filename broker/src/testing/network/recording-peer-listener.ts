@@ -16,7 +16,9 @@ export class RecordingPeerListener implements PeerListener {
   readonly handlers: Map<string, RequestHandler> = new Map([['echo', async (body) => body]])
   /** Set to false to make `mayReplicate` reject every peer. */
   mayReplicateNow = true
+  /** `mayReplicate` rejects the peers for which this returns false. */
   knows: (peer: PeerIdentity) => boolean = () => true
+  /** Returns the reason to reject a peer's connection, or null to accept it. */
   refuse: (peer: PeerIdentity) => string | null = () => null
   /** Called for each message after it is recorded. */
   afterMessage: ((message: Message<Buffer>) => void) | null = null

@@ -32,7 +32,7 @@ class Channel {
   readonly inFlight: Delivery[] = []
   lastArrivalMs = 0
   /** The time at which the last queued byte will have been sent, given the link's bandwidth. */
-  sentMs = 0
+  busyUntilMs = 0
 }
 
 export class SimLink {
@@ -52,7 +52,7 @@ export class SimLink {
   /** The identity that this broker last sent. */
   #sentIdentity: PeerIdentity
   #silentMs = 0
-  #failures = 0
+  #connectFailureCount = 0
   #cancelConnect: () => void
   #isClosed = false
 
@@ -71,7 +71,7 @@ export class SimLink {
     return this.#remote !== null && !this.#isClosed
   }
 
-  isWith(other: SimPeerEnd): boolean {
+  isConnectedTo(other: SimPeerEnd): boolean {
     return this.#remote === other
   }
 
@@ -119,11 +119,11 @@ export class SimLink {
     this.#deliverAnnouncements()
     // If the peer exited while the link was cut, no reset arrived. Its host sends one in response to the next ping.
     if (this.#remote.listener === null && !this.#local.isCutOff(this.#remote)) {
-      this.lose('the other side closed it')
+      this.onConnectionLost('the other side closed it')
       return
     }
     this.#silentMs = this.#local.isCutOff(this.#remote) ? this.#silentMs + this.#network.pingIntervalMs : 0
-    if (this.#silentMs >= this.#network.peerTimeoutMs) this.lose(`it was silent for ${this.#silentMs} ms`)
+    if (this.#silentMs >= this.#network.peerTimeoutMs) this.onConnectionLost(`it was silent for ${this.#silentMs} ms`)
   }
 
   reroute(route: PeerRoute): void {
@@ -131,7 +131,7 @@ export class SimLink {
     if (this.#addresses.some(({ port }) => port === this.#address.port)) return
     this.#address = this.#addresses[0]!
     if (this.#remote === null) this.retryNow()
-    else this.lose('it has another address now')
+    else this.onConnectionLost('it has another address now')
   }
 
   /** The peer on the other side; null if there is none. */
@@ -140,7 +140,7 @@ export class SimLink {
   }
 
   /** Handles a lost connection, and schedules a reconnect. */
-  lose(reason: string): void {
+  onConnectionLost(reason: string): void {
     const wasUp = this.#remote !== null
     this.#remote = null
     this.#announcements = []
@@ -155,7 +155,7 @@ export class SimLink {
   close(reason: string): void {
     this.#isClosed = true
     this.#cancelConnect()
-    this.lose(reason)
+    this.onConnectionLost(reason)
   }
 
   /** Closes the link without notifying anyone. */
@@ -184,7 +184,7 @@ export class SimLink {
     this.#remote = other
     this.#sentIdentity = this.#local.identity()
     this.#silentMs = 0
-    this.#failures = 0
+    this.#connectFailureCount = 0
     other.onPeerConnected(this.#local.brokerId)
     this.#local.listener?.onPeerUp(other.identity())
   }
@@ -195,8 +195,8 @@ export class SimLink {
   }
 
   #connectLater(): void {
-    const pauseMs = Math.min(RECONNECT_MAX_MS, RECONNECT_MIN_MS * 2 ** Math.min(this.#failures, 10))
-    this.#failures++
+    const pauseMs = Math.min(RECONNECT_MAX_MS, RECONNECT_MIN_MS * 2 ** Math.min(this.#connectFailureCount, 10))
+    this.#connectFailureCount++
     const delayMs = pauseMs * (0.5 + this.#network.random() / 2)
     this.#cancelConnect()
     this.#cancelConnect = this.#network.clock.schedule(delayMs, () => this.#connect())
@@ -221,8 +221,8 @@ export class SimLink {
   #deliver(channel: Channel, frame: PeerFrame): void {
     const { clock, faults } = this.#network
     const nowMs = clock.nowMs()
-    channel.sentMs = Math.max(nowMs, channel.sentMs) + (1000 * sizeOf(frame)) / faults.bytesPerSecond
-    channel.lastArrivalMs = Math.max(channel.sentMs + this.#network.delayMs(), channel.lastArrivalMs)
+    channel.busyUntilMs = Math.max(nowMs, channel.busyUntilMs) + (1000 * sizeOf(frame)) / faults.bytesPerSecond
+    channel.lastArrivalMs = Math.max(channel.busyUntilMs + this.#network.delayMs(), channel.lastArrivalMs)
     channel.inFlight.push({ frame: this.#encoded(frame), other: this.#remote })
     clock.schedule(channel.lastArrivalMs - nowMs, () => {
       const first = channel.inFlight.shift()

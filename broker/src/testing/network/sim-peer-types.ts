@@ -24,6 +24,7 @@ export interface SimNetworkFaults {
   readonly bytesPerSecond: number
 }
 
+/** One broker's endpoint on the simulated network. */
 export interface SimPeerEnd {
   readonly brokerId: number
   readonly address: PeerAddress
@@ -45,6 +46,7 @@ export interface SimPeerEnd {
   ): void
 }
 
+/** The simulated network, as its endpoints and links use it. Implemented and documented by SimPeerNetwork. */
 export interface SimMedium {
   readonly clock: Clock
   readonly random: () => number

@@ -35,7 +35,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   #routes: ReadonlyMap<number, PeerRoute> = new Map()
   #listener: PeerListener | null = null
   #unsent: Message<Buffer>[] = []
-  #isFlushDue = false
+  #isFlushScheduled = false
   #cancelTicks: (() => void) | null = null
   #isClosed = false
 
@@ -100,9 +100,9 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       const settle = (result: Buffer | StratalogError): void => this.#requests.settle(id, result)
       this.#network.clock.schedule(this.#network.delayMs(), () => {
         const other = this.#network.at(address)
-        const refusal = this.handshake(other, null)
-        if (refusal !== null) settle(unreachable(target, refusal, address))
-        else if (other !== null && refusal === null) {
+        const rejection = this.handshake(other, null)
+        if (rejection !== null) settle(unreachable(target, rejection, address))
+        else if (other !== null && rejection === null) {
           responder = other.identity()
           this.deliverRequest(other, kind, body, settle)
         }
@@ -153,7 +153,8 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
 
   /** Called when the process of `gone` has exited and its host resets the connection. */
   onReset(gone: SimPeerEnd): void {
-    for (const link of this.#links.values()) if (link.isWith(gone)) link.lose('the other side closed it')
+    for (const link of this.#links.values())
+      if (link.isConnectedTo(gone)) link.onConnectionLost('the other side closed it')
   }
 
   /** Called when another broker has connected to this broker. */
@@ -163,27 +164,34 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
 
   /**
    * Runs the handshake in both directions, and returns the rejection or null. A peer without a listener refuses like a
-   * closed port.
+   * closed port. A cut link also yields null, because no response arrives.
    *
    * @param brokerId the expected broker; null for any
    */
   handshake(other: SimPeerEnd | null, brokerId: number | null): Rejection | null {
-    const theirs = other?.listener ?? null
-    const ours = this.listener
-    if (other === null || theirs === null || ours === null) return { reason: 'ECONNREFUSED', code: UNAVAILABLE }
+    const remoteListener = other?.listener ?? null
+    const localListener = this.listener
+    if (other === null || remoteListener === null || localListener === null)
+      return { reason: 'ECONNREFUSED', code: UNAVAILABLE }
     if (this.isCutOff(other)) return null
-    const [us, them] = [this.identity(), other.identity()]
+    const [localIdentity, remoteIdentity] = [this.identity(), other.identity()]
     const hello = (identity: PeerIdentity) => ({ versions: PROTOCOL_VERSIONS, channel: null, identity, address: null })
-    const refused = rejectionOf(hello(us), {
-      own: them,
+    const remoteRejection = rejectionOf(hello(localIdentity), {
+      local: remoteIdentity,
       brokerId: null,
       certificate: null,
-      refusal: (peer) => theirs.rejectionOf(peer),
+      extraCheck: (peer) => remoteListener.rejectionOf(peer),
     })
-    if (refused !== null) return { ...refused, reason: `rejected by the peer: ${refused.reason}` }
+    if (remoteRejection !== null)
+      return { ...remoteRejection, reason: `rejected by the peer: ${remoteRejection.reason}` }
     const refusal = (peer: PeerIdentity): Rejection | null =>
-      brokerId === null ? ours.rejectionOf(peer) : rejectionOfDialled(ours, peer)
-    const rejection = rejectionOf(hello(them), { own: us, brokerId, certificate: null, refusal })
+      brokerId === null ? localListener.rejectionOf(peer) : rejectionOfDialled(localListener, peer)
+    const rejection = rejectionOf(hello(remoteIdentity), {
+      local: localIdentity,
+      brokerId,
+      certificate: null,
+      extraCheck: refusal,
+    })
     return rejection === null ? null : asLocalRejection(rejection)
   }
 
@@ -203,7 +211,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     const sent = overTheWire({ kind: 'request', id: 1, request, body })
     this.#network.clock.schedule(this.#network.delayMs(), () => {
       const { listener } = other
-      if (listener === null || this.#isLost(other)) return
+      if (listener === null || this.#losesMessage(other)) return
       invariant(sent.kind === 'request', 'a request decodes as a request')
       // Broken invariants are not caught: they end the simulation.
       void listener
@@ -224,13 +232,13 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
         : { kind: 'answer', id: 1, body: response },
     )
     this.#network.clock.schedule(this.#network.delayMs(), () => {
-      if (other.listener === null || this.#isClosed || this.#isLost(other)) return
+      if (other.listener === null || this.#isClosed || this.#losesMessage(other)) return
       if (frame.kind === 'error') settle(frame.error)
       else if (frame.kind === 'answer') settle(frame.body)
     })
   }
 
-  #isLost(other: SimPeerEnd): boolean {
+  #losesMessage(other: SimPeerEnd): boolean {
     return this.isCutOff(other) || this.#network.happens(this.#network.faults.requestLossRate)
   }
 
@@ -239,7 +247,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     if (this.#links.get(link.brokerId) !== link) return
     link.reroute(route)
     if (link.peer !== null && this.listener?.mayReplicate(link.peer) === false)
-      link.lose('another process is registered')
+      link.onConnectionLost('another process is registered')
   }
 
   /** Removes a link. The listener is notified asynchronously, after the caller has finished. */
@@ -249,13 +257,13 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   }
 
   #flushLater(): void {
-    if (this.#isFlushDue) return
-    this.#isFlushDue = true
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     queueMicrotask(() => this.#flushNow())
   }
 
   #flushNow(): void {
-    this.#isFlushDue = false
+    this.#isFlushScheduled = false
     if (this.#isClosed) return
     for (const link of this.#links.values()) for (const message of link.flush()) this.#unsent.push(message)
     const unsent = this.#unsent

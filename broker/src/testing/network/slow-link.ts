@@ -50,7 +50,7 @@ export class SlowLine implements AsyncDisposable {
   /**
    * Opens a port that forwards over this link to another port on this host.
    *
-   * @param target called for each connection.
+   * @param target returns the port to forward to; called for each connection.
    * @returns the port that was opened.
    */
   async leadTo(target: () => number): Promise<number> {
@@ -77,15 +77,15 @@ export class SlowLine implements AsyncDisposable {
     return this.close()
   }
 
-  #forward(near: Socket, port: number): void {
-    const far = connect({ host: '127.0.0.1', port, noDelay: true })
-    for (const socket of [near, far]) {
+  #forward(clientSocket: Socket, port: number): void {
+    const targetSocket = connect({ host: '127.0.0.1', port, noDelay: true })
+    for (const socket of [clientSocket, targetSocket]) {
       this.#sockets.add(socket)
       socket.on('error', () => socket.destroy())
       socket.once('close', () => this.#sockets.delete(socket))
     }
-    this.#up.join(near, far)
-    this.#down.join(far, near)
+    this.#up.join(clientSocket, targetSocket)
+    this.#down.join(targetSocket, clientSocket)
   }
 }
 
@@ -145,8 +145,8 @@ class Direction {
     if (this.#isCut) return
     const { bytesPerSecond } = this.#options
     const count = bytes?.length ?? 0
-    const takesMs = bytesPerSecond === 0 ? 0 : (count * 1000) / bytesPerSecond
-    this.#freeAtMs = Math.max(performance.now(), this.#freeAtMs) + takesMs
+    const transmitMs = bytesPerSecond === 0 ? 0 : (count * 1000) / bytesPerSecond
+    this.#freeAtMs = Math.max(performance.now(), this.#freeAtMs) + transmitMs
     flow.waitingBytes += count
     this.carriedBytes += count
     this.#queue.push({ flow, bytes, leavesMs: this.#freeAtMs })
@@ -157,8 +157,8 @@ class Direction {
     if (this.#timer !== null || this.#isCut) return
     const next = this.#queue[0]
     if (next === undefined) return
-    const leaves = this.#queue[this.#departedCount]?.leavesMs ?? Number.POSITIVE_INFINITY
-    const dueMs = Math.min(leaves, next.leavesMs + this.#options.delayMs)
+    const nextDepartureMs = this.#queue[this.#departedCount]?.leavesMs ?? Number.POSITIVE_INFINITY
+    const dueMs = Math.min(nextDepartureMs, next.leavesMs + this.#options.delayMs)
     this.#timer = setTimeout(
       () => {
         this.#timer = null

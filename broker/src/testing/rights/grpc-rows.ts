@@ -1,4 +1,7 @@
-/** The permissions that each gRPC method requires. */
+/**
+ * The permissions that each gRPC method requires. In `need(denial, ...anyOf)`, `denial` is what a caller without the
+ * permissions gets: Kafka's authorization error for a topic (29), group (30) or cluster (31), or a filtered response.
+ */
 import {
   ACL_OPERATIONS,
   AdminService,
@@ -40,8 +43,8 @@ function row<In, Out>(
   return { request: method.path, remark, needs, send, isComplete }
 }
 
-function need(refusal: Denial, ...anyOf: RightName[]): Requirement {
-  return { anyOf, refusal }
+function need(denial: Denial, ...anyOf: RightName[]): Requirement {
+  return { anyOf, denial }
 }
 
 const { OffsetAnchor } = stratalog.v1

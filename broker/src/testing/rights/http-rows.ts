@@ -73,8 +73,9 @@ const ACL = {
   resourceName: 'x',
 }
 
-function need(refusal: Denial, ...anyOf: RightName[]): Requirement {
-  return { anyOf, refusal }
+/** Requires one of `anyOf`. A numeric `denial` is the authorization error code otherwise; see {@link DENIAL_CODES}. */
+function need(denial: Denial, ...anyOf: RightName[]): Requirement {
+  return { anyOf, denial }
 }
 
 const isListed =
@@ -87,7 +88,7 @@ const OTHER_GROUP = 'others'
 const SEES_TOPIC = [need('left out', 'describe topic')]
 const SEES_GROUP = [need('left out', 'describe group', 'describe cluster')]
 
-const WORKERS = 'group=workers'
+const WORKER_GROUP_QUERY = 'group=workers'
 const WORKER_NEEDS = [need(29, 'read topic'), need(30, 'read group')]
 
 /** The test requests, by operation id. An operation that is not listed needs only its path parameters. */
@@ -130,16 +131,21 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   changeTopicSettings: { body: { set: { 'retention.ms': '1000' } } },
   addPartitions: { body: { total: 9 } },
   listQueues: { needs: SEES_TOPIC, isComplete: isListed('queues') },
-  alterQueue: { query: WORKERS, body: { paused: false }, needs: WORKER_NEEDS },
-  describeQueue: { query: WORKERS, needs: [need(29, 'describe topic'), need(30, 'describe group')] },
-  takeJobs: { query: WORKERS, needs: WORKER_NEEDS },
-  peekJobs: { query: WORKERS, needs: WORKER_NEEDS },
-  ...Object.fromEntries(['listJobs', 'getJob', 'removeJob'].map((id) => [id, { query: WORKERS, needs: WORKER_NEEDS }])),
-  purgeQueue: { query: WORKERS, needs: [need(29, 'delete topic'), ...WORKER_NEEDS] },
+  alterQueue: { query: WORKER_GROUP_QUERY, body: { paused: false }, needs: WORKER_NEEDS },
+  describeQueue: { query: WORKER_GROUP_QUERY, needs: [need(29, 'describe topic'), need(30, 'describe group')] },
+  takeJobs: { query: WORKER_GROUP_QUERY, needs: WORKER_NEEDS },
+  peekJobs: { query: WORKER_GROUP_QUERY, needs: WORKER_NEEDS },
   ...Object.fromEntries(
-    ['endJob', 'retryJob', 'failJob', 'extendJob'].map((id) => [id, { query: WORKERS, needs: WORKER_NEEDS }]),
+    ['listJobs', 'getJob', 'removeJob'].map((id) => [id, { query: WORKER_GROUP_QUERY, needs: WORKER_NEEDS }]),
   ),
-  reportProgress: { query: WORKERS, body: {}, needs: WORKER_NEEDS },
+  purgeQueue: { query: WORKER_GROUP_QUERY, needs: [need(29, 'delete topic'), ...WORKER_NEEDS] },
+  ...Object.fromEntries(
+    ['endJob', 'retryJob', 'failJob', 'extendJob'].map((id) => [
+      id,
+      { query: WORKER_GROUP_QUERY, needs: WORKER_NEEDS },
+    ]),
+  ),
+  reportProgress: { query: WORKER_GROUP_QUERY, body: {}, needs: WORKER_NEEDS },
   redriveJobs: { body: {}, needs: [need(29, 'write topic'), ...WORKER_NEEDS] },
   movePartition: { body: { replicas: [1] } },
   deleteRecords: { query: 'before=0' },
@@ -152,10 +158,10 @@ export function httpRows(): HttpRow[] {
     readonly paths: Readonly<Record<string, Readonly<Record<string, DescribedOperation>>>>
     readonly components: { readonly schemas: Schemas }
   }
-  return Object.entries(paths).flatMap(([address, methods]) =>
+  return Object.entries(paths).flatMap(([pathTemplate, methods]) =>
     Object.entries(methods).flatMap(([method, operation]) => {
       const requests = [REQUESTS[operation.operationId] ?? plainRequest(operation, components.schemas)].flat()
-      return requests.map((request) => rowOf(method.toUpperCase(), address, operation, request))
+      return requests.map((request) => rowOf(method.toUpperCase(), pathTemplate, operation, request))
     }),
   )
 }
@@ -169,15 +175,15 @@ function plainRequest({ operationId, parameters, requestBody }: DescribedOperati
   throw new Error(`${operationId} is new: add a valid request to REQUESTS in broker/src/testing/rights/http-rows.ts`)
 }
 
-function rowOf(method: string, address: string, operation: DescribedOperation, request: Request): HttpRow {
+function rowOf(method: string, pathTemplate: string, operation: DescribedOperation, request: Request): HttpRow {
   const { operationId, parameters, security } = operation
   const hasDryRun = parameters.some((each) => '$ref' in each && each.$ref.endsWith('/dryRun'))
   const query = [request.query, hasDryRun ? 'dryRun=true' : undefined].filter((each) => each !== undefined).join('&')
-  const path = address.replace(/\{(\w+)\}/g, (_, name: string) => {
+  const path = pathTemplate.replace(/\{(\w+)\}/g, (_, name: string) => {
     return (name === 'group' ? request.group : undefined) ?? PATH_PARAMETERS[name] ?? name
   })
   return {
-    request: `${method} ${address}`,
+    request: `${method} ${pathTemplate}`,
     operationId,
     isOpen: security?.length === 0,
     remark: request.remark ?? '',

@@ -1,4 +1,8 @@
-/** The permissions that each Kafka request requires. */
+/**
+ * The permissions that each Kafka request requires. In `need(denial, ...anyOf)`, `denial` is what a caller without the
+ * permissions gets: the authorization error for a topic (29), group (30), cluster (31) or transactional id (53), or a
+ * filtered response.
+ */
 import {
   AddOffsetsToTxn,
   AddPartitionsToTxn,
@@ -89,8 +93,8 @@ function row<Request, Response>(
   return { request: api.name, remark, needs, send, isComplete }
 }
 
-function need(refusal: Denial, ...anyOf: RightName[]): Requirement {
-  return { anyOf, refusal }
+function need(denial: Denial, ...anyOf: RightName[]): Requirement {
+  return { anyOf, denial }
 }
 
 function transactionalBatch(): Buffer {
@@ -239,14 +243,14 @@ const TOPICS: readonly KafkaRow[] = [
   row([CreatePartitions, 3], { topics: [{ name: TOPIC, count: 2 }], timeoutMs: TIMEOUT_MS, validateOnly: true }, [
     need(29, 'alter topic'),
   ]),
-  ...RESOURCES.flatMap(([remark, resourceType, resourceName, type, refusal]) => {
+  ...RESOURCES.flatMap(([remark, resourceType, resourceName, type, denial]) => {
     const change = { resources: [{ resourceType, resourceName, configs: [] }], validateOnly: true }
     return [
       row([DescribeConfigs, 4, remark], { resources: [{ resourceType, resourceName, configurationKeys: null }] }, [
-        need(refusal, `describe-configs ${type}`),
+        need(denial, `describe-configs ${type}`),
       ]),
-      row([AlterConfigs, 2, remark], change, [need(refusal, `alter-configs ${type}`)]),
-      row([IncrementalAlterConfigs, 1, remark], change, [need(refusal, `alter-configs ${type}`)]),
+      row([AlterConfigs, 2, remark], change, [need(denial, `alter-configs ${type}`)]),
+      row([IncrementalAlterConfigs, 1, remark], change, [need(denial, `alter-configs ${type}`)]),
     ]
   }),
   row([ListConfigResources, 1], {}, [need(31, 'describe-configs cluster')]),
@@ -343,11 +347,11 @@ const GROUPS: readonly KafkaRow[] = [
   row([ListGroups, 4], {}, [need('left out', 'describe cluster', 'describe group')], ({ groups }) => groups.length > 0),
 ]
 
-const SHARED = { groupId: 'sharers', memberId: 'm' }
+const SHARE_MEMBER = { groupId: 'sharers', memberId: 'm' }
 const SHARED_TOPICS = [{ topicName: TOPIC, partitions: [0] }]
 
 const SHARES: readonly KafkaRow[] = [
-  row([ShareGroupHeartbeat, 1], { ...SHARED, subscribedTopicNames: [TOPIC] }, [
+  row([ShareGroupHeartbeat, 1], { ...SHARE_MEMBER, subscribedTopicNames: [TOPIC] }, [
     need(30, 'read group'),
     need(29, 'describe topic'),
   ]),
@@ -356,11 +360,11 @@ const SHARES: readonly KafkaRow[] = [
     [ShareFetch, 2, 'by id'],
     ({ topicId }) => {
       const topics = [{ topicId, partitions: [{ partitionIndex: 0 }] }]
-      return { ...SHARED, maxRecords: 1, maxBytes: 1000, topics }
+      return { ...SHARE_MEMBER, maxRecords: 1, maxBytes: 1000, topics }
     },
     [need(30, 'read group'), need(29, 'read topic')],
   ),
-  row([ShareAcknowledge, 2], SHARED, [need(30, 'read group')]),
+  row([ShareAcknowledge, 2], SHARE_MEMBER, [need(30, 'read group')]),
   row([DescribeShareGroupOffsets, 1], { groups: [{ groupId: GROUP, topics: SHARED_TOPICS }] }, [
     need(30, 'describe group'),
     need(29, 'describe topic'),

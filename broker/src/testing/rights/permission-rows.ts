@@ -35,7 +35,7 @@ export type Denial = 29 | 30 | 31 | 53 | 'left out'
 export interface Requirement {
   /** Any one of these is sufficient. An empty list means that the request is always denied. */
   readonly anyOf: readonly RightName[]
-  readonly refusal: Denial
+  readonly denial: Denial
 }
 
 export interface PermissionRow<Target = KafkaTarget & GrpcTarget> {
@@ -79,7 +79,7 @@ const IMPLIED: Partial<Record<Operation, Operation>> = {
 /** The expected denial for a caller with these permissions, or null. */
 export function expectedRefusal({ needs }: Pick<PermissionRow, 'needs'>, granted: readonly RightName[]): Denial | null {
   const permissions = new Set(granted.flatMap((permission) => [permission, ...impliedBy(permission)]))
-  return needs.find(({ anyOf }) => !anyOf.some((permission) => permissions.has(permission)))?.refusal ?? null
+  return needs.find(({ anyOf }) => !anyOf.some((permission) => permissions.has(permission)))?.denial ?? null
 }
 
 /** Sends the row's request and returns the denial in its response, or null. */

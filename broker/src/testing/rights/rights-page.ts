@@ -92,7 +92,7 @@ function tableOf(
 ): string {
   const requestsByPermissions = new Map<string, string[]>()
   for (const { request, remark, needs } of rows) {
-    const permissions = needs.map(needText).join('; ') || 'none'
+    const permissions = needs.map(requirementText).join('; ') || 'none'
     const requests = requestsByPermissions.get(permissions) ?? []
     requests.push(`${nameOf(request)}${remark === '' ? '' : ` (${remark})`}`)
     requestsByPermissions.set(permissions, requests)
@@ -104,22 +104,23 @@ function tableOf(
 }
 
 /** Describes a requirement. The error is named only if it is not the usual one for the resource type. */
-function needText({ anyOf, refusal }: Requirement): string {
+function requirementText({ anyOf, denial }: Requirement): string {
   const text = anyOf.map(toKafkaNotation).join(' or ') || 'always denied'
-  const isImplied = anyOf.length > 0 && anyOf.every((right) => TYPE_ERRORS[right.split(' ')[1]!] === refusal)
-  return isImplied ? text : `${text} (${refusalText(refusal)})`
+  const isUsualError =
+    anyOf.length > 0 && anyOf.every((permission) => TYPE_ERRORS[permission.split(' ')[1]!] === denial)
+  return isUsualError ? text : `${text} (${denialText(denial)})`
 }
 
 /** Converts `describe-configs topic` to Kafka's notation, DescribeConfigs on Topic. */
-function toKafkaNotation(right: string): string {
-  const [operation, type] = right.split(' ').map((word) => {
+function toKafkaNotation(permission: string): string {
+  const [operation, type] = permission.split(' ').map((word) => {
     return word.replace(/(^|-)([a-z])/g, (_, _hyphen, letter: string) => letter.toUpperCase())
   })
   return `${operation} on ${type}`
 }
 
-function refusalText(refusal: Denial): string {
-  if (refusal === 'left out') return 'filtered'
-  const name = (Object.keys(ERRORS) as ErrorName[]).find((each) => ERRORS[each].code === refusal)
+function denialText(denial: Denial): string {
+  if (denial === 'left out') return 'filtered'
+  const name = (Object.keys(ERRORS) as ErrorName[]).find((each) => ERRORS[each].code === denial)
   return `\`${name}\``
 }

@@ -28,7 +28,7 @@ export interface ClientHost {
   /** Adds an event to the history. */
   record(partition: ClientPartition, event: ClientEvent): void
   /** Counts an error by its code. */
-  count(error: string): void
+  countError(error: string): void
   /** Whether the topic was deleted. */
   isDeleted(partition: ClientPartition): boolean
   anyBroker(): number

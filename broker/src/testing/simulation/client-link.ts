@@ -25,11 +25,12 @@ export interface ClientCall<T> {
   readonly onResponse: (response: T | null) => void
 }
 
+/** The time until a client notices that its broker is down. */
 const REFUSED_MS = 2
 
 export class ClientLink {
   /** The probability that a request or a response is lost. */
-  loss = 0
+  lossRate = 0
   readonly #cluster: SimCluster
   readonly #random: Random
   readonly #delayMaxMs: number
@@ -43,14 +44,14 @@ export class ClientLink {
   /** Calls a broker. */
   call<T>({ brokerId, connection, timeoutMs, handle, onResponse }: ClientCall<T>): void {
     const { world } = this.#cluster
-    let open = true
+    let isPending = true
     const end = (response: T | null): void => {
-      if (!open) return
-      open = false
+      if (!isPending) return
+      isPending = false
       onResponse(response)
     }
     world.after(timeoutMs, () => end(null))
-    if (this.#random.chance(this.loss)) return
+    if (this.#random.chance(this.lossRate)) return
     connection.requestArrivalMs = Math.max(world.now + this.#delayMs(), connection.requestArrivalMs)
     world.after(connection.requestArrivalMs - world.now, () => {
       const broker = this.#cluster.brokers.get(brokerId)!
@@ -59,10 +60,10 @@ export class ClientLink {
         world.after(REFUSED_MS, () => end(null))
         return
       }
-      const forget = process.onDeath(() => world.after(REFUSED_MS, () => end(null)))
+      const unsubscribe = process.onDeath(() => world.after(REFUSED_MS, () => end(null)))
       const respond = (response: T): void => {
-        forget()
-        if (this.#random.chance(this.loss)) return
+        unsubscribe()
+        if (this.#random.chance(this.lossRate)) return
         connection.responseArrivalMs = Math.max(world.now + this.#delayMs(), connection.responseArrivalMs)
         world.after(connection.responseArrivalMs - world.now, () => end(response))
       }

@@ -47,7 +47,7 @@ export class Clients implements ClientHost {
   readonly #history: ClientHistory | null
   readonly #errors = new Map<string, number>()
   readonly #partitions: ClientPartition[] = []
-  /** The ids of the producers that have been allocated one so far. */
+  /** The producer ids that have been allocated so far. */
   readonly #producerIds: number[] = []
   #producing = false
   acknowledgedCount = 0
@@ -123,7 +123,7 @@ export class Clients implements ClientHost {
     if (partition.recorded) this.#history?.(event)
   }
 
-  count(error: string): void {
+  countError(error: string): void {
     this.#errors.set(error, (this.#errors.get(error) ?? 0) + 1)
   }
 
@@ -174,16 +174,16 @@ export class Clients implements ClientHost {
     const partitionProducers = this.#partitions.map((partition) => new PartitionProducer(this, partition, producerId))
     this.partitionProducers.push(partitionProducers)
     const { produceEveryMs, recordsMax, valueBytesMax } = this.#cluster.options
-    const next = (): void => {
+    const scheduleNextBatch = (): void => {
       this.world.after(this.#random.between(1, 2 * produceEveryMs), () => {
         if (!this.#producing) return
-        const used = partitionProducers.filter(({ partition }) => !partition.isIdle)
-        const partitionProducer = used[this.#random.below(used.length)]
+        const busyProducers = partitionProducers.filter(({ partition }) => !partition.isIdle)
+        const partitionProducer = busyProducers[this.#random.below(busyProducers.length)]
         partitionProducer?.produce(this.#random.between(1, recordsMax), this.#random.between(24, valueBytesMax))
-        next()
+        scheduleNextBatch()
       })
     }
-    next()
+    scheduleNextBatch()
   }
 
   /**

@@ -40,7 +40,7 @@ export class CompactedLedger {
   readonly #epochs: { readonly epoch: number; readonly start: number }[] = []
 
   /** Adds a replica's new batches below its high watermark. */
-  follow(fileSystem: FakeFileSystem, directory: string, highWatermark: number): void {
+  appendCommitted(fileSystem: FakeFileSystem, directory: string, highWatermark: number): void {
     if (highWatermark <= this.end) return
     const bytes = batchesFrom(fileSystem, directory, this.end)
     for (const { position, header } of iterateBatches(bytes)) {
@@ -72,8 +72,8 @@ export class CompactedLedger {
       const found = header.control ? abortedTransactionIn(bytes, position) : null
       if (found !== null) aborted.push(found)
     }
-    const isAborted = new AbortedBatches(aborted)
-    const last = new Map<string, string>()
+    const abortedBatches = new AbortedBatches(aborted)
+    const lastValues = new Map<string, string>()
     for (const { position, header } of batches) {
       const { baseOffset, lastOffset, leaderEpoch, control } = header
       for (const offset of [baseOffset, lastOffset]) {
@@ -81,26 +81,27 @@ export class CompactedLedger {
         if (epoch !== leaderEpoch)
           return `${baseOffset}..${lastOffset} has epoch ${leaderEpoch}, and ${offset} ${epoch}`
       }
-      if (control || isAborted.has(bytes, position)) continue
+      if (control || abortedBatches.has(bytes, position)) continue
       for (const { offset, key, value } of decodeBatchSync(bytes, position)) {
         const known = this.#records.get(offset)
         if (known?.value !== String(value)) return `${String(value)} at ${offset}, where ${known?.value} was`
         if (known.isAborted) return `${known.value} at ${offset} was aborted, but has no abort marker`
-        last.set(String(key), known.value)
+        lastValues.set(String(key), known.value)
       }
     }
-    return this.#missingIn(last, decidedEnd)
+    return this.#findMissingValue(lastValues, decidedEnd)
   }
 
-  #missingIn(last: ReadonlyMap<string, string>, decidedEnd: number): string | null {
-    const wanted = new Map<string, string | null>()
+  #findMissingValue(lastValues: ReadonlyMap<string, string>, decidedEnd: number): string | null {
+    const expectedValues = new Map<string, string | null>()
     for (const [offset, { key, value, isAborted }] of this.#records) {
       // Skip keys that were written again at or after `decidedEnd`. The leader may have compacted the older value
       // away before this replica fetched it.
-      if (!isAborted) wanted.set(key, offset < decidedEnd ? value : null)
+      if (!isAborted) expectedValues.set(key, offset < decidedEnd ? value : null)
     }
-    for (const [key, value] of wanted) {
-      if (value !== null && last.get(key) !== value) return `${key} is ${last.get(key)}, and should be ${value}`
+    for (const [key, value] of expectedValues) {
+      if (value !== null && lastValues.get(key) !== value)
+        return `${key} is ${lastValues.get(key)}, and should be ${value}`
     }
     return null
   }

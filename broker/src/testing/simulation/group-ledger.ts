@@ -13,7 +13,8 @@ import { assertInvariant } from './violation.ts'
 interface Claim {
   readonly crc: number
   readonly epoch: number
-  readonly by: string
+  /** Describes the source of the report, for error messages. */
+  readonly reportedBy: string
 }
 
 export class GroupLedger {
@@ -39,67 +40,69 @@ export class GroupLedger {
   }
 
   /** Records a batch that a replica holds below its high watermark. */
-  record(batch: BatchInfo, by: string): void {
+  record(batch: BatchInfo, reportedBy: string): void {
     const known = this.#indexByBase.get(batch.base)
     if (known !== undefined) {
-      this.#compare(batch, this.batches[known]!, by)
+      this.#compare(batch, this.batches[known]!, reportedBy)
       return
     }
     assertInvariant(
       batch.base === this.end,
       'committed-immutable',
-      () => `${this.name}: ${by} has a batch at ${batch.base} where none begins; committed up to ${this.end}`,
+      () => `${this.name}: ${reportedBy} has a batch at ${batch.base} where none begins; committed up to ${this.end}`,
     )
     this.#indexByBase.set(batch.base, this.batches.length)
     this.batches.push(batch)
-    this.#checkSequence(batch, by)
+    this.#checkSequence(batch, reportedBy)
     const claim = this.#claims.get(batch.base)
     if (claim === undefined) return
     this.#claims.delete(batch.base)
     assertInvariant(
       claim.crc === batch.crc && claim.epoch === batch.epoch,
       'committed-immutable',
-      () => `${this.name}: ${describe(batch)} of ${by} differs from ${claim.by}: crc ${claim.crc} epoch ${claim.epoch}`,
+      () =>
+        `${this.name}: ${describe(batch)} of ${reportedBy} differs from ${claim.reportedBy}: crc ${claim.crc} epoch ${claim.epoch}`,
     )
   }
 
   /** Records that a consumer read this batch, or that a producer received its acknowledgement. */
-  claim(base: number, crc: number, epoch: number, by: string): void {
+  claim(base: number, crc: number, epoch: number, reportedBy: string): void {
     const index = this.#indexByBase.get(base)
     if (index !== undefined) {
       const batch = this.batches[index]!
       assertInvariant(
         batch.crc === crc && batch.epoch === epoch,
         'committed-immutable',
-        () => `${this.name}: ${by} has crc ${crc} epoch ${epoch} at ${base}; committed is ${describe(batch)}`,
+        () => `${this.name}: ${reportedBy} has crc ${crc} epoch ${epoch} at ${base}; committed is ${describe(batch)}`,
       )
       return
     }
     assertInvariant(
       base >= this.end,
       'committed-immutable',
-      () => `${this.name}: ${by} has a batch at ${base} where none begins; committed up to ${this.end}`,
+      () => `${this.name}: ${reportedBy} has a batch at ${base} where none begins; committed up to ${this.end}`,
     )
     const claim = this.#claims.get(base)
     assertInvariant(
       claim === undefined || (claim.crc === crc && claim.epoch === epoch),
       'committed-immutable',
       () =>
-        `${this.name}: ${by} has crc ${crc} epoch ${epoch} at ${base}; ${claim?.by} had ${claim?.crc}, ${claim?.epoch}`,
+        `${this.name}: ${reportedBy} has crc ${crc} epoch ${epoch} at ${base}; ${claim?.reportedBy} had ${claim?.crc}, ${claim?.epoch}`,
     )
-    this.#claims.set(base, { crc, epoch, by })
+    this.#claims.set(base, { crc, epoch, reportedBy })
   }
 
   /**
    * Records a leader's readable end. Later leaders must not expose less, because those records are committed and
    * decided.
    */
-  recordReadableEnd(term: number, end: number, by: string): void {
+  recordReadableEnd(term: number, end: number, reportedBy: string): void {
     const known = this.#readable
     assertInvariant(
       term < known.term || end >= known.end,
       'readable-end-monotonic',
-      () => `${this.name}: ${by} shows records up to ${end} in term ${term}; up to ${known.end} were shown before`,
+      () =>
+        `${this.name}: ${reportedBy} shows records up to ${end} in term ${term}; up to ${known.end} were shown before`,
     )
     this.#readable = { term: Math.max(term, known.term), end: Math.max(end, known.end) }
   }
@@ -111,20 +114,20 @@ export class GroupLedger {
       claim === undefined,
       'acknowledged-kept',
       () =>
-        `${this.name}: the batch at ${claim?.[0]}, reported by ${claim?.[1].by}, is lost; committed up to ${this.end}`,
+        `${this.name}: the batch at ${claim?.[0]}, reported by ${claim?.[1].reportedBy}, is lost; committed up to ${this.end}`,
     )
   }
 
-  #compare(batch: BatchInfo, known: BatchInfo, by: string): void {
+  #compare(batch: BatchInfo, known: BatchInfo, reportedBy: string): void {
     assertInvariant(
       batch.crc === known.crc && batch.epoch === known.epoch && batch.end === known.end,
       'committed-immutable',
-      () => `${this.name}: ${by} has ${describe(batch)}; committed is ${describe(known)}`,
+      () => `${this.name}: ${reportedBy} has ${describe(batch)}; committed is ${describe(known)}`,
     )
   }
 
   /** Checks that each sequence of a producer is in the log once, and in order. */
-  #checkSequence(batch: BatchInfo, by: string): void {
+  #checkSequence(batch: BatchInfo, reportedBy: string): void {
     const { producerId, producerEpoch, baseSequence, recordCount } = batch
     if (producerId === null || baseSequence === null || batch.isControl) return
     const key = `${producerId}/${producerEpoch}`
@@ -132,12 +135,13 @@ export class GroupLedger {
     assertInvariant(
       baseSequence >= next,
       'dedupe-exact',
-      () => `${this.name}: ${by} has ${describe(batch)}, but sequences of ${key} below ${next} are in the log already`,
+      () =>
+        `${this.name}: ${reportedBy} has ${describe(batch)}, but sequences of ${key} below ${next} are in the log already`,
     )
     assertInvariant(
       baseSequence === next,
       'sequence-consecutive',
-      () => `${this.name}: ${by} has ${describe(batch)}, but the next sequence of ${key} is ${next}`,
+      () => `${this.name}: ${reportedBy} has ${describe(batch)}, but the next sequence of ${key} is ${next}`,
     )
     this.#sequences.set(key, next + recordCount)
   }

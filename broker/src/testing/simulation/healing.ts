@@ -14,8 +14,8 @@ import type { SimCluster } from './sim-cluster.ts'
 import { assertInvariant, type InvariantName } from './violation.ts'
 
 /**
- * Time limit for recovery, in virtual ms. Each idle partition adds RECOVERY_MS_PER_IDLE_PARTITION, because only a few partitions are
- * moved at a time.
+ * Time limit for recovery, in virtual ms. Each idle partition adds RECOVERY_MS_PER_IDLE_PARTITION, because only a few
+ * partitions are moved at a time.
  */
 const RECOVERY_MS = 120_000
 const RECOVERY_MS_PER_IDLE_PARTITION = 1000
@@ -52,11 +52,13 @@ export class Healing {
     this.#endFaults()
     this.#operator.endDrainsAndPauses()
     // Wait for corrupt replicas to be repaired first. A corrupt replica plus a lost broker would leave no majority.
-    await this.#runUntilResolved(() => this.#operator.problem() ?? this.#corruptionProblem() ?? this.#undecided())
+    await this.#runUntilResolved(
+      () => this.#operator.problem() ?? this.#corruptionProblem() ?? this.#transactionProblem(),
+    )
     if (world.violation === null) await this.#loseOneBroker()
     await this.#runUntilResolved(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem())
     const tookMs = world.now - fromMs
-    if (world.violation === null) this.#finish()
+    if (world.violation === null) this.#checkFinalState()
     return tookMs
   }
 
@@ -70,9 +72,9 @@ export class Healing {
     if (world.random(114).chance(0.5)) lost!.kill()
     else lost!.losePower()
     const limit = { invariant: 'progress-without-a-broker', withinMs: FAILOVER_TIMEOUT_MS } as const
-    await this.#runUntilResolved(() => this.#operator.leaderless(), limit)
+    await this.#runUntilResolved(() => this.#operator.leaderlessProblem(), limit)
     this.#clients.probe()
-    await this.#runUntilResolved(() => this.#unacknowledged(), limit)
+    await this.#runUntilResolved(() => this.#acknowledgementProblem(), limit)
     lost!.start()
   }
 
@@ -88,7 +90,7 @@ export class Healing {
       delayMaxMs: Math.min(5, delayMaxMs),
       bytesPerSecond,
     })
-    this.#clients.link.loss = 0
+    this.#clients.link.lossRate = 0
     for (const broker of brokers.values()) {
       broker.heal()
       broker.start()
@@ -107,20 +109,20 @@ export class Healing {
       if (world.now < nextMs) return false
       nextMs = world.now + STEP_MS
       const found = problem()
-      if (found !== null && found !== last) world.note(null, () => `not yet: ${found}`)
+      if (found !== null && found !== last) world.addTrace(null, () => `not yet: ${found}`)
       last = found
       if (found !== null && world.now > deadlineMs) world.violate(invariant, found)
       return found === null
     })
   }
 
-  #unacknowledged(): string | null {
+  #acknowledgementProblem(): string | null {
     const { pendingCount } = this.#clients
     return pendingCount > 0 ? `${pendingCount} batches are not acknowledged` : null
   }
 
   /** Describes a transaction that is still open in a client or undecided in a log; null if there is none. */
-  #undecided(): string | null {
+  #transactionProblem(): string | null {
     const { openTransactionCount, partitions } = this.#clients
     if (openTransactionCount > 0) return `${openTransactionCount} transactions are not ended`
     for (const partition of partitions) {
@@ -140,7 +142,7 @@ export class Healing {
   }
 
   #clientProblem(): string | null {
-    const unacknowledged = this.#unacknowledged()
+    const unacknowledged = this.#acknowledgementProblem()
     if (unacknowledged !== null) return unacknowledged
     for (const { partition, position } of this.#clients.consumers) {
       if (this.#clients.isDeleted(partition)) continue
@@ -152,7 +154,7 @@ export class Healing {
     return null
   }
 
-  #finish(): void {
+  #checkFinalState(): void {
     const { world } = this.#cluster
     try {
       this.#observer.finish((group) => this.#operator.isDeleted(group))
@@ -168,8 +170,8 @@ export class Healing {
             () => `broker ${broker.id} has ${group} up to ${end} after healing; committed is ${ledger.end}`,
           )
         }
-        const differing = this.#differingIn(group, open)
-        assertInvariant(differing === null, 'replicas-identical', () => `${group}: ${differing}`)
+        const difference = this.#replicaDifference(group, open)
+        assertInvariant(difference === null, 'replicas-identical', () => `${group}: ${difference}`)
       }
       for (const partition of this.#clients.partitions) {
         if (!partition.recorded || this.#clients.isDeleted(partition)) continue
@@ -190,15 +192,17 @@ export class Healing {
     const open = this.#openGroups()
     for (const [broker, groups] of open) {
       for (const group of broker.corruptGroups) {
-        const differing = this.#operator.isDeleted(group) || !groups.has(group) ? null : this.#differingIn(group, open)
-        if (differing !== null) return `the corruption of ${group} on broker ${broker.id} is not repaired: ${differing}`
+        const difference =
+          this.#operator.isDeleted(group) || !groups.has(group) ? null : this.#replicaDifference(group, open)
+        if (difference !== null)
+          return `the corruption of ${group} on broker ${broker.id} is not repaired: ${difference}`
       }
     }
     return null
   }
 
-  #differingIn(group: string, open: OpenGroups): string | null {
-    if (!this.#observer.isCompacted(group)) return differingIn(group, open)
+  #replicaDifference(group: string, open: OpenGroups): string | null {
+    if (!this.#observer.isCompacted(group)) return byteDifference(group, open)
     for (const [broker, groups] of open) {
       const replica = groups.has(group) ? [...broker.partitions()].find((each) => groupOf(each) === group) : undefined
       if (replica === undefined) continue
@@ -218,7 +222,7 @@ export class Healing {
 type OpenGroups = ReadonlyMap<SimBroker, ReadonlySet<string>>
 
 /** Compares the replicas' bytes regardless of segment boundaries. Describes a difference, or returns null. */
-function differingIn(group: string, open: OpenGroups): string | null {
+function byteDifference(group: string, open: OpenGroups): string | null {
   let first: { readonly id: number; readonly bytes: Buffer } | null = null
   for (const [broker, groups] of open) {
     const directory = broker.directoryOf(group)

@@ -6,6 +6,7 @@
  * The field `at` is the virtual time in ms.
  */
 
+/** `count` consecutive values that a producer writes to a partition, starting at sequence `first`. */
 interface Values {
   readonly at: number
   readonly producer: number
@@ -20,6 +21,11 @@ interface Transaction {
   readonly transaction: number
 }
 
+/**
+ * A write begins with `invoke`. `ok` acknowledges it, and `info` reports an error that leaves its outcome unknown. A
+ * consumer starts at an offset (`place`) and reads values (`poll`); `strange` is a record that no producer wrote.
+ * `commit` and `ended` are a transaction's commit request and outcome. `final` is a partition's state after the run.
+ */
 export type ClientEvent =
   | (Values & { readonly kind: 'invoke'; readonly transaction?: number })
   | (Values & {

@@ -1,4 +1,4 @@
-/** The deterministic simulation of whole brokers: one seed, one run, the same every time. */
+/** The deterministic simulation of whole brokers. A given seed always produces the same run. */
 
 export {
   type BugHunt,

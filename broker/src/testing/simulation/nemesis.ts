@@ -54,7 +54,7 @@ export class Nemesis {
       const kind = this.#random.pick(options.faults)
       if (this.#inject(kind)) {
         this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
-        world.note(null, () => `---- ${kind}`)
+        world.addTrace(null, () => `---- ${kind}`)
       }
       this.start()
     })
@@ -111,7 +111,7 @@ export class Nemesis {
   }
 
   /** Picks a random broker that is running and not paused, with a preference for leaders. */
-  #victim(): SimBroker | null {
+  #pickVictim(): SimBroker | null {
     const brokers = this.#cluster.running().filter(({ process }) => process?.isStalled === false)
     if (brokers.length === 0) return null
     const leading = brokers.filter((broker) => broker.leadCount() > 0)
@@ -119,7 +119,7 @@ export class Nemesis {
   }
 
   #injectBrokerFault(kind: BrokerFault): boolean {
-    const broker = this.#victim()
+    const broker = this.#pickVictim()
     if (broker === null) return false
     const { world } = this.#cluster
     const random = this.#random
@@ -142,17 +142,17 @@ export class Nemesis {
         broker.disk.slowUntilMs = world.now + random.between(500, 6000)
         return true
       case 'failing-disk':
-        broker.disk.failing = random.pick(['sync', 'sync', 'write', 'read'])
+        broker.disk.failingOperation = random.pick(['sync', 'sync', 'write', 'read'])
         broker.disk.failingRate = random.pick([1, 1, 0.5])
         // Either the fault passes and the broker recovers, or an operator restarts it.
         if (random.chance(0.5)) {
           world.after(random.between(500, 5000), () => {
-            broker.disk.failing = null
+            broker.disk.failingOperation = null
           })
           return true
         }
         world.after(random.between(500, 5000), () => {
-          if (this.#running && broker.disk.failing !== null && broker.process !== null) broker.kill()
+          if (this.#running && broker.disk.failingOperation !== null && broker.process !== null) broker.kill()
           this.#startLater(broker, downMs)
         })
         return true
@@ -221,7 +221,7 @@ export class Nemesis {
         break
       case 'bit-flip':
       case 'cut-file': {
-        const file = this.#anyLogFile(broker)
+        const file = this.#pickLogFile(broker)
         if (file === null) return false
         const { fileSystem } = broker.disk
         broker.markCorrupt(file.group)
@@ -271,7 +271,7 @@ export class Nemesis {
    * Picks a log file of the broker. `length` is the number of leading bytes that are known to be flushed. Only those
    * may be corrupted, because corruption in later bytes would look like a torn write.
    */
-  #anyLogFile(broker: SimBroker): { readonly path: string; readonly group: string; readonly length: number } | null {
+  #pickLogFile(broker: SimBroker): { readonly path: string; readonly group: string; readonly length: number } | null {
     const files = [...broker.directories()].flatMap(([group, directory]) =>
       broker.disk.fileSystem
         .namesIn(directory)
@@ -318,7 +318,7 @@ export class Nemesis {
     const ids = [...brokers.keys()]
     network.heal()
     const cut = (from: number, to: number): void => network.cut(from, to)
-    const victim = this.#victim()?.id ?? ids[0]!
+    const victim = this.#pickVictim()?.id ?? ids[0]!
     if (kind === 'isolate') isolate(ids, victim, cut)
     else if (kind === 'halves') halves(ids, random, cut)
     else if (kind === 'ring') ring(ids, random, cut)

@@ -31,12 +31,14 @@ export interface ObservedBroker {
   image(): MetadataImage | null
   /** Directory of its replica in a Raft group. */
   directoryOf(group: string): string | null
+  /** Called when the observer finds a newly opened replica. */
   opened(partition: Partition): void
   isCorrupt(group: string): boolean
   wasCorrupted(group: string, generation: number): boolean
   logStartOf(group: string): number
   durableVote(group: string): { readonly term: number; readonly vote: number | null } | null
-  knowsChange(group: string, end: number): boolean
+  /** Whether the membership change that ends at offset `end` is durably stored. */
+  hasDurableMembershipChange(group: string, end: number): boolean
 }
 
 /** A replica that the observer watches. A restart of its broker creates a new entry. */
@@ -51,9 +53,9 @@ interface WatchedReplica {
   /** The membership before the last change, which committed the offsets below `end`. Null if there was no change. */
   previous: { readonly members: ConfState; readonly end: number } | null
   /** Index of the next batch of the content image to compare. */
-  compared: number
+  nextBatchIndex: number
   /** When the compacted content was last checked, virtual ms. */
-  compactedAt: number
+  compactionCheckedAtMs: number
   readonly stop: () => void
 }
 
@@ -63,7 +65,7 @@ interface ReplicaImages {
 }
 
 /** Interval between checks of a compacted replica. */
-const COMPACTED_EVERY_MS = 1000
+const COMPACTION_CHECK_INTERVAL_MS = 1000
 
 /** Errors of closed or abandoned replicas, whose directory may be gone. */
 const CLOSED_REPLICA_ERRORS: ReadonlySet<string> = new Set([
@@ -100,7 +102,7 @@ export class Observer {
 
   constructor(world: World) {
     this.#world = world
-    world.settled = () => this.#settle()
+    world.afterEvent = () => this.#checkAfterEvent()
   }
 
   add(broker: ObservedBroker): void {
@@ -114,7 +116,7 @@ export class Observer {
   }
 
   /** Called when the leader acknowledges a batch as durable. */
-  acknowledged(brokerId: number, partition: Partition, outcome: ProduceSuccess, bytes: Buffer): void {
+  onAcknowledged(brokerId: number, partition: Partition, outcome: ProduceSuccess, bytes: Buffer): void {
     const group = groupOf(partition)
     const ledger = this.#ledger(group)
     const { crc } = readBatchInfo(bytes, 0)
@@ -127,7 +129,7 @@ export class Observer {
   }
 
   /** Called when a broker sends batches to a consumer. */
-  read(brokerId: number, partition: Partition, bytes: Buffer): void {
+  onRead(brokerId: number, partition: Partition, bytes: Buffer): void {
     const group = groupOf(partition)
     if (this.#compacted.has(group)) return
     const ledger = this.#ledger(group)
@@ -140,9 +142,9 @@ export class Observer {
   }
 
   /** Called when a broker sends a Raft message. An accepted append or a granted vote must already be on its disk. */
-  sent(broker: ObservedBroker, message: Message<Buffer>): void {
+  onSent(broker: ObservedBroker, message: Message<Buffer>): void {
     const group = String(message.group)
-    if (!this.#groups.get(broker)!.has(group)) this.#followReplicas(broker)
+    if (!this.#groups.get(broker)!.has(group)) this.#refreshWatchedReplicas(broker)
     if (message.type === 'append') this.#recordMembershipChanges(message)
     if (broker.isCorrupt(group)) return
     if (message.type === 'append-accepted') {
@@ -162,7 +164,7 @@ export class Observer {
         stored !== null && (stored.term > message.term || (stored.term === message.term && stored.vote === message.to)),
         'vote-durable',
         () =>
-          `broker ${broker.id} votes for ${message.to} in term ${message.term} of ${group}; on disk: ${show(stored)}`,
+          `broker ${broker.id} votes for ${message.to} in term ${message.term} of ${group}; on disk: ${toJson(stored)}`,
       )
     }
   }
@@ -180,7 +182,7 @@ export class Observer {
     const group = String(message.group)
     for (const end of this.#membershipChangeEnds.get(`${group}@${message.term}`) ?? []) {
       assertInvariant(
-        end > message.end || broker.knowsChange(group, end),
+        end > message.end || broker.hasDurableMembershipChange(group, end),
         'members-durable',
         () => `broker ${broker.id} accepts ${group} up to ${message.end}, and has not stored the change at ${end}`,
       )
@@ -188,13 +190,13 @@ export class Observer {
   }
 
   /** Checks that all brokers have the same metadata at this offset. */
-  #checkMetadata(broker: ObservedBroker, offset: number, shown: string): void {
+  #checkMetadata(broker: ObservedBroker, offset: number, imageJson: string): void {
     const known = this.#metadata.get(offset)
-    if (known === undefined) this.#metadata.set(offset, shown)
+    if (known === undefined) this.#metadata.set(offset, imageJson)
     assertInvariant(
-      known === undefined || known === shown,
+      known === undefined || known === imageJson,
       'metadata-agrees',
-      () => `broker ${broker.id} shows at offset ${offset} ${shown}\nanother ${known}`,
+      () => `broker ${broker.id} shows at offset ${offset} ${imageJson}\nanother ${known}`,
     )
   }
 
@@ -212,7 +214,7 @@ export class Observer {
   }
 
   /** Starts watching newly opened replicas, and stops watching closed ones. */
-  #followReplicas(broker: ObservedBroker): void {
+  #refreshWatchedReplicas(broker: ObservedBroker): void {
     const open = new Set(broker.partitions())
     for (const [partition, watched] of this.#watched) {
       if (watched.broker !== broker || open.has(partition)) continue
@@ -242,15 +244,15 @@ export class Observer {
       highWatermark: 0,
       members: partition.members(),
       previous: null,
-      compared: 0,
-      compactedAt: 0,
+      nextBatchIndex: 0,
+      compactionCheckedAtMs: 0,
       stop: partition.onAdvance(() => this.#dirty.add(watched)),
     }
     this.#watched.set(partition, watched)
     this.#dirty.add(watched)
   }
 
-  #settle(): void {
+  #checkAfterEvent(): void {
     const { current } = this.#world
     if (current !== null) {
       const broker = this.#brokers.get(current.brokerId)!
@@ -259,7 +261,7 @@ export class Observer {
       if (first !== undefined && !this.#watched.has(first)) this.#changed.add(broker)
       this.#followMetadata(broker)
     }
-    for (const broker of this.#changed) this.#followReplicas(broker)
+    for (const broker of this.#changed) this.#refreshWatchedReplicas(broker)
     this.#changed.clear()
     if (this.#dirty.size === 0) return
     for (const watched of this.#dirty) this.#check(watched)
@@ -271,7 +273,7 @@ export class Observer {
     if (image === null || this.#lastMetadataImages.get(broker) === image) return
     this.#lastMetadataImages.set(broker, image)
     const { metadataOffset, ...content } = image
-    this.#world.note(broker.id, () => `shows metadata of ${metadataOffset}: ${describeBrokers(image)}`)
+    this.#world.addTrace(broker.id, () => `shows metadata of ${metadataOffset}: ${describeBrokers(image)}`)
     this.#checkMetadata(broker, metadataOffset, JSON.stringify(content, sortedMaps))
   }
 
@@ -316,14 +318,14 @@ export class Observer {
     if (known === undefined) {
       this.#leaders.set(key, leader)
       this.electionCount++
-      this.#world.note(broker.id, () => `serves ${partition.topic}-${partition.partition} in term ${term}`)
+      this.#world.addTrace(broker.id, () => `serves ${partition.topic}-${partition.partition} in term ${term}`)
     }
     if (!advanced) return
-    const held = this.#checkQuorum(partition, (image) => image.end >= highWatermark)
+    const quorum = this.#checkQuorum(partition, (image) => image.end >= highWatermark)
     assertInvariant(
-      held.enough,
+      quorum.isReached,
       'committed-durable',
-      () => `${group} is committed up to ${highWatermark}; on disk: ${held.text}`,
+      () => `${group} is committed up to ${highWatermark}; on disk: ${quorum.text}`,
     )
   }
 
@@ -340,7 +342,7 @@ export class Observer {
     )
   }
 
-  /** Everything below the replica's high watermark must equal what is committed. */
+  /** Checks that the replica's batches below its high watermark equal the committed batches in the ledger. */
   #compare(watched: WatchedReplica): void {
     const { broker, group, ledger, highWatermark } = watched
     if (broker.isCorrupt(group)) return
@@ -350,10 +352,10 @@ export class Observer {
     }
     const image = this.#imagesOf(broker, group)?.content
     if (image === undefined) return
-    if (!image.refresh()) watched.compared = 0
+    if (!image.refresh()) watched.nextBatchIndex = 0
     const by = `broker ${broker.id}`
-    for (; watched.compared < image.batches.length; watched.compared++) {
-      const batch = image.batches[watched.compared]!
+    for (; watched.nextBatchIndex < image.batches.length; watched.nextBatchIndex++) {
+      const batch = image.batches[watched.nextBatchIndex]!
       if (batch.end > highWatermark) return
       ledger.record(batch, by)
     }
@@ -363,9 +365,9 @@ export class Observer {
     const { broker, partition, group, highWatermark } = watched
     const directory = broker.directoryOf(group)
     if (directory === null) return
-    this.#compacted.get(group)!.follow(broker.disk.fileSystem, directory, highWatermark)
-    if (this.#world.now - watched.compactedAt < COMPACTED_EVERY_MS) return
-    watched.compactedAt = this.#world.now
+    this.#compacted.get(group)!.appendCommitted(broker.disk.fileSystem, directory, highWatermark)
+    if (this.#world.now - watched.compactionCheckedAtMs < COMPACTION_CHECK_INTERVAL_MS) return
+    watched.compactionCheckedAtMs = this.#world.now
     const defect = this.compactionDefect(broker, group, partition.decidedEnd)
     assertInvariant(defect === null, 'last-values-kept', () => `${group} on broker ${broker.id}: ${defect}`)
   }
@@ -402,8 +404,8 @@ export class Observer {
       previous !== null && base < previous.end && partition.members().votersOutgoing.length > 0
         ? previous.members
         : null
-    const held = this.#checkQuorum(partition, (image) => image.batchAt(base)?.crc === crc, committers)
-    assertInvariant(held.enough, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${held.text}`)
+    const quorum = this.#checkQuorum(partition, (image) => image.batchAt(base)?.crc === crc, committers)
+    assertInvariant(quorum.isReached, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${quorum.text}`)
   }
 
   /**
@@ -413,13 +415,13 @@ export class Observer {
     partition: Partition,
     holds: (image: LogImage) => boolean,
     committers: ConfState | null = null,
-  ): { readonly enough: boolean; readonly text: string } {
+  ): { readonly isReached: boolean; readonly text: string } {
     const group = groupOf(partition)
     // Other brokers may delete their replicas before the leader learns that the topic is deleted.
-    if (this.deletedTopicIds.has(partition.topicId.toString('hex'))) return { enough: true, text: '' }
-    const now = partition.members()
-    const before = this.#watched.get(partition)?.members ?? now
-    const holding = (node: number): boolean => {
+    if (this.deletedTopicIds.has(partition.topicId.toString('hex'))) return { isReached: true, text: '' }
+    const currentMembers = partition.members()
+    const lastCheckedMembers = this.#watched.get(partition)?.members ?? currentMembers
+    const nodeHolds = (node: number): boolean => {
       const { brokerId, generation } = replicaOfNode(node)
       const broker = this.#brokers.get(brokerId)
       if (broker === undefined) return false
@@ -431,10 +433,18 @@ export class Observer {
       return holds(images.durable)
     }
     const hasQuorum = ({ voters, votersOutgoing }: ConfState): boolean =>
-      [voters, votersOutgoing].every((nodes) => nodes.length === 0 || nodes.filter(holding).length > nodes.length >> 1)
-    const enough = hasQuorum(now) || hasQuorum(before) || (committers !== null && hasQuorum(committers))
-    const nodes = [...new Set([...now.voters, ...now.votersOutgoing])]
-    return { enough, text: enough ? '' : `${nodes.filter(holding)} of ${now.voters} | ${now.votersOutgoing}` }
+      [voters, votersOutgoing].every(
+        (nodes) => nodes.length === 0 || nodes.filter(nodeHolds).length > nodes.length >> 1,
+      )
+    const isReached =
+      hasQuorum(currentMembers) || hasQuorum(lastCheckedMembers) || (committers !== null && hasQuorum(committers))
+    const nodes = [...new Set([...currentMembers.voters, ...currentMembers.votersOutgoing])]
+    return {
+      isReached,
+      text: isReached
+        ? ''
+        : `${nodes.filter(nodeHolds)} of ${currentMembers.voters} | ${currentMembers.votersOutgoing}`,
+    }
   }
 
   #imagesOf(broker: ObservedBroker, group: string): ReplicaImages | null {
@@ -464,7 +474,7 @@ export function groupOf({ topicId, partition }: Pick<Partition, 'topicId' | 'par
   return `raft/${topicId.toString('hex')}-${partition}`
 }
 
-function show(value: unknown): string {
+function toJson(value: unknown): string {
   return JSON.stringify(value)
 }
 

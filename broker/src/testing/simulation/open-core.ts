@@ -51,11 +51,11 @@ const CLIENT_PORT = 9400
 /** The age at which a broker's metadata counts as stale. It is short enough for a network partition to outlast it. */
 const METADATA_AGE_MS_MAX = 5000
 
-/** Resolves when the broker has joined its cluster. `created` is called before the core starts any work. */
+/** Resolves when the broker has joined its cluster. `onCreated` is called before the core starts any work. */
 export async function openCore(
   broker: CoreHost,
   process: SimProcess,
-  created: (core: BrokerCore) => void,
+  onCreated: (core: BrokerCore) => void,
 ): Promise<BrokerCore> {
   const { id, disk, clock, cluster, startCount } = broker
   const { world, options: sim } = cluster
@@ -117,5 +117,5 @@ export async function openCore(
       error: (fields, message) => broker.log('error', fields, message),
     },
   }
-  return await BrokerCore.start(options, created)
+  return await BrokerCore.start(options, onCreated)
 }

@@ -51,7 +51,7 @@ export class Operator {
   readonly #temporary = new Set<string>()
   #temporaryCount = 0
   #createdCount = 0
-  #drained: number | null = null
+  #drainedBrokerId: number | null = null
   /** The number of balancing requests before the final round; null until everything else has recovered. */
   #requestCountBeforeFinalRound: number | null = null
   /** The topic ids for which the final round was requested. */
@@ -99,10 +99,10 @@ export class Operator {
 
   /** Drains a broker, or ends the current drain. */
   drain(): boolean {
-    const drained = this.#drained ?? this.#random.between(1, this.#cluster.options.brokerCount)
-    const begins = this.#drained === null
-    this.#drained = begins ? drained : null
-    return this.#command((core) => core.controller.drainBroker(drained, begins))
+    const drained = this.#drainedBrokerId ?? this.#random.between(1, this.#cluster.options.brokerCount)
+    const shouldDrain = this.#drainedBrokerId === null
+    this.#drainedBrokerId = shouldDrain ? drained : null
+    return this.#command((core) => core.controller.drainBroker(drained, shouldDrain))
   }
 
   /** Hands the leadership of a partition to another broker. */
@@ -161,7 +161,7 @@ export class Operator {
   }
 
   /** Describes a partition that has no leader; null if all have one. The partitions come from one broker's metadata. */
-  leaderless(): string | null {
+  leaderlessProblem(): string | null {
     const [core] = this.#cores()
     for (const topic of core?.controller.image.topicsById.values() ?? []) {
       const partition = topic.partitions.findIndex(
@@ -225,9 +225,9 @@ export class Operator {
     if (lagging !== undefined) return `replica ${lagging.nodeId} has not caught up`
     const wanted = replicas.map(nodeOfReplica).sort((a, b) => a - b)
     const { voters, votersOutgoing, learners } = leader.partition.members()
-    const has = [...voters].sort((a, b) => a - b)
-    if (votersOutgoing.length > 0 || learners.length > 0 || String(has) !== String(wanted)) {
-      return `voters ${has} | ${votersOutgoing}, learners ${learners}, wanted ${wanted}`
+    const actualVoters = [...voters].sort((a, b) => a - b)
+    if (votersOutgoing.length > 0 || learners.length > 0 || String(actualVoters) !== String(wanted)) {
+      return `voters ${actualVoters} | ${votersOutgoing}, learners ${learners}, wanted ${wanted}`
     }
     const end = leader.partition.bounds().highWatermark
     for (const { brokerId } of replicas) {
@@ -260,7 +260,7 @@ export class Operator {
   #permanentTopics(): readonly NewTopic[] {
     const { topicCount, partitionsPerTopic, idlePartitionCount, compactedPartitionCount } = this.#cluster.options
     const permanent = { isPermanent: true, isIdle: false, isCompacted: false }
-    const loaded = Array.from({ length: topicCount }, (_, index) => {
+    const busy = Array.from({ length: topicCount }, (_, index) => {
       return { name: `topic-${index}`, partitionCount: partitionsPerTopic, ...permanent }
     })
     const idle = Array.from({ length: Math.min(IDLE_TOPIC_COUNT, idlePartitionCount) }, (_, index) => {
@@ -273,7 +273,7 @@ export class Operator {
       ...permanent,
       isCompacted: true,
     }
-    return [...loaded, ...idle, ...(compactedPartitionCount === 0 ? [] : [compacted])]
+    return [...busy, ...idle, ...(compactedPartitionCount === 0 ? [] : [compacted])]
   }
 
   /** Retries until the topic exists. */
@@ -318,13 +318,13 @@ export class Operator {
     this.#temporary.delete(name)
     // From here on the topic's records may be gone, whether or not the deletion succeeds.
     this.#cluster.deletedTopicIds.add(topicId)
-    const again = (): void => {
-      const isThere = [...this.#cores()].some((core) => core.controller.image.topicsById.has(topicId))
-      if (!isThere) return
+    const retryDelete = (): void => {
+      const stillExists = [...this.#cores()].some((core) => core.controller.image.topicsById.has(topicId))
+      if (!stillExists) return
       this.#command((core) => core.controller.deleteTopic(name))
-      this.#cluster.world.after(4 * RETRY_MS, again)
+      this.#cluster.world.after(4 * RETRY_MS, retryDelete)
     }
-    again()
+    retryDelete()
     return true
   }
 
@@ -349,7 +349,7 @@ export class Operator {
     process.enter(() => {
       run(core).then(
         () => undefined,
-        (error: Error) => world.note(broker.id, () => `rejects a command: ${error.message}`),
+        (error: Error) => world.addTrace(broker.id, () => `rejects a command: ${error.message}`),
       )
     })
     return true

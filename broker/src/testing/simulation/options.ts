@@ -81,6 +81,7 @@ export interface BrokerSimOptions {
   readonly producerCount: number
   /** Mean time between two batches of a producer, ms. */
   readonly produceEveryMs: number
+  /** The maximum number of records in a batch. */
   readonly recordsMax: number
   readonly valueBytesMax: number
   /** Mean time between two transactions of a client, ms; 0 = there are none. */
@@ -123,7 +124,7 @@ export function drawBrokerOptions(seed: number): BrokerSimOptions {
     compactedPartitionCount: 0,
     readEveryMs: random.pick([100, 300, 1000]),
     balance: { movesMax: 2, lostBrokerMs: new Random(seed, 104).pick([0, 2000, 5000]) },
-    disk: { syncMaxMs: random.pick([2, 10, 30]), slowReads: random.pick([0, 0.02, 0.1]) },
+    disk: { syncMaxMs: random.pick([2, 10, 30]), slowReadRate: random.pick([0, 0.02, 0.1]) },
     link: {
       loss: random.pick([0, 0, 0.01, 0.05]),
       duplication: random.pick([0, 0, 0.05]),
@@ -137,12 +138,17 @@ export function drawBrokerOptions(seed: number): BrokerSimOptions {
 }
 
 /** Kinds that were added later use their own random stream, so that older seeds reproduce the same runs. */
-const LATER_KINDS: ReadonlySet<BrokerFaultKind> = new Set(['failing-store', 'slow-line', 'balance', 'hanging-disk'])
+const SEPARATE_STREAM_KINDS: ReadonlySet<BrokerFaultKind> = new Set([
+  'failing-store',
+  'slow-line',
+  'balance',
+  'hanging-disk',
+])
 
-function drawFaults(random: Random, later: Random): BrokerFaultKind[] {
+function drawFaults(random: Random, separateRandom: Random): BrokerFaultKind[] {
   const faults: BrokerFaultKind[] = []
   for (const kind of BROKER_FAULT_KINDS) {
-    const source = LATER_KINDS.has(kind) ? later : random
+    const source = SEPARATE_STREAM_KINDS.has(kind) ? separateRandom : random
     if (source.chance(0.4)) for (let weight = source.pick([1, 1, 2, 4]); weight > 0; weight--) faults.push(kind)
   }
   if (faults.length < 3) faults.push('kill', 'power-loss', 'isolate')

@@ -39,7 +39,7 @@ export class Schedule {
     assert.ok(condition(), `${what}, within ${LIMIT_MS} ms`)
   }
 
-  async pass(ms: number): Promise<void> {
+  async runFor(ms: number): Promise<void> {
     const endMs = this.world.now + ms
     this.world.after(ms, () => undefined)
     await this.until(() => this.world.now >= endMs, 'time passes')

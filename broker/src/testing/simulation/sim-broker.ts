@@ -76,7 +76,7 @@ export class SimBroker implements CoreHost {
     this.#stopping = false
     // Only brokers with odd ids use shared syncs.
     this.disk.attach(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
-    world.note(this.id, () => 'starts')
+    world.addTrace(this.id, () => 'starts')
     process.enter(() => {
       openCore(this, process, (core) => {
         this.#startingCore = core
@@ -85,7 +85,7 @@ export class SimBroker implements CoreHost {
         (core) => {
           this.core = core
           this.isRegistered = true
-          world.note(this.id, () => 'has started')
+          world.addTrace(this.id, () => 'has started')
         },
         (error: unknown) => {
           if (isProgrammingError(error) || error instanceof InvariantViolation) throw error
@@ -97,13 +97,13 @@ export class SimBroker implements CoreHost {
 
   /** Adds a broker log line to the trace. */
   log(level: string, fields: object, message: string): void {
-    this.cluster.world.note(this.id, () => `${level}: ${message} ${describeFields(fields)}`)
+    this.cluster.world.addTrace(this.id, () => `${level}: ${message} ${describeFields(fields)}`)
   }
 
   /** Kills the process immediately. The host keeps running. */
   kill(): void {
     if (this.process === null) return
-    this.cluster.world.note(this.id, () => 'is killed')
+    this.cluster.world.addTrace(this.id, () => 'is killed')
     this.#die()
     this.disk.onProcessExit()
   }
@@ -111,7 +111,7 @@ export class SimBroker implements CoreHost {
   /** Cuts the host's power. */
   losePower(): void {
     if (this.process === null) return
-    this.cluster.world.note(this.id, () => 'loses power')
+    this.cluster.world.addTrace(this.id, () => 'loses power')
     this.isPoweredOff = true
     this.#die()
     this.disk.losePower()
@@ -125,7 +125,7 @@ export class SimBroker implements CoreHost {
       return
     }
     this.#stopping = true
-    this.cluster.world.note(this.id, () => 'stops')
+    this.cluster.world.addTrace(this.id, () => 'stops')
     process.enter(() => {
       core.close().then(
         () => this.#onExit(process, null),
@@ -221,7 +221,7 @@ export class SimBroker implements CoreHost {
   }
 
   /** Whether the membership change that ends at offset `end` is stored so that it would survive a power loss. */
-  knowsChange(group: string, end: number): boolean {
+  hasDurableMembershipChange(group: string, end: number): boolean {
     const row = this.disk.store.durableValue(group)
     const conf = row === null ? null : (JSON.parse(row.toString()) as GroupStateRow).conf
     return conf !== null && (conf.confPosition >= end || conf.pending.some((change) => change.end === end))
@@ -248,7 +248,7 @@ export class SimBroker implements CoreHost {
   #onExit(process: SimProcess, error: Error | null): void {
     if (this.process !== process) return
     const { world } = this.cluster
-    world.note(this.id, () => (error === null ? 'has stopped' : `exits: ${error.message}`))
+    world.addTrace(this.id, () => (error === null ? 'has stopped' : `exits: ${error.message}`))
     this.#die()
     this.disk.onProcessExit()
     world.after(RESTART_MS, () => this.start())

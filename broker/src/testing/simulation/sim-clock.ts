@@ -10,10 +10,11 @@ export const START_MS = 1_700_000_000_000
 export class HostClock {
   readonly #world: World
   #rate = 1
+  /** This clock's monotonic time at the last change of rate, which happened at virtual time `#rateChangedAtMs`. */
   #offsetMs = 0
   /** The total by which `shift` has moved the date. Negative if the date was moved back. */
   #dateShiftMs = 0
-  #sinceMs = 0
+  #rateChangedAtMs = 0
 
   constructor(world: World) {
     this.#world = world
@@ -25,13 +26,13 @@ export class HostClock {
 
   /** The time since the start, by this clock. */
   monotonicMs(): number {
-    return this.#offsetMs + (this.#world.now - this.#sinceMs) * this.#rate
+    return this.#offsetMs + (this.#world.now - this.#rateChangedAtMs) * this.#rate
   }
 
   /** Sets the clock's speed relative to virtual time. */
   setRate(rate: number): void {
-    this.#offsetMs += (this.#world.now - this.#sinceMs) * this.#rate
-    this.#sinceMs = this.#world.now
+    this.#offsetMs += (this.#world.now - this.#rateChangedAtMs) * this.#rate
+    this.#rateChangedAtMs = this.#world.now
     this.#rate = rate
   }
 
@@ -49,13 +50,13 @@ export class HostClock {
       schedule: (delayMs, task) => process.after(delayOf(delayMs), task),
       every: (intervalMs, task) => {
         let cancel = (): void => undefined
-        const plan = (): void => {
+        const scheduleNext = (): void => {
           cancel = process.after(delayOf(intervalMs), () => {
-            plan()
+            scheduleNext()
             task()
           })
         }
-        plan()
+        scheduleNext()
         return () => cancel()
       },
     }

@@ -22,14 +22,14 @@ export class SimConsumer {
   position = 0
   readonly #clients: ClientHost
   readonly #id: number
-  #leader: number
+  #leaderId: number
   #closed = false
 
   constructor(clients: ClientHost, partition: ClientPartition, id: number) {
     this.#clients = clients
     this.partition = partition
     this.#id = id
-    this.#leader = clients.anyBroker()
+    this.#leaderId = clients.anyBroker()
     const { world } = clients
     clients.record(partition, { kind: 'place', at: world.now, consumer: id, partition: partition.number, offset: 0 })
     this.#scheduleRead()
@@ -50,7 +50,7 @@ export class SimConsumer {
     const { observer, link } = this.#clients
     const from = this.position
     link.call<ReadResponse | StratalogError>({
-      brokerId: this.#leader,
+      brokerId: this.#leaderId,
       connection: connect(),
       timeoutMs: TIMEOUT_MS,
       handle: (core, respond) => {
@@ -62,7 +62,7 @@ export class SimConsumer {
         }
         replica.read(from, READ_BYTES_MAX).then(
           ({ bytes, nextOffset }) => {
-            if (bytes !== null) observer.read(current!.brokerId, replica, bytes)
+            if (bytes !== null) observer.onRead(current!.brokerId, replica, bytes)
             respond({ bytes, nextOffset })
           },
           (error: unknown) => {
@@ -77,17 +77,17 @@ export class SimConsumer {
         if (response === null || response instanceof StratalogError) this.#onError(response)
         else this.#onRecords(response)
         // Continues without a pause while behind.
-        const enough = this.partition.isIdle ? 1 : BEHIND_OFFSETS
-        if (this.position - before >= enough && !this.#closed) this.#read()
+        const behindThreshold = this.partition.isIdle ? 1 : BEHIND_OFFSETS
+        if (this.position - before >= behindThreshold && !this.#closed) this.#read()
         else this.#scheduleRead()
       },
     })
   }
 
   #onError(error: StratalogError | null): void {
-    this.#clients.count(error?.code ?? 'NO_ANSWER')
+    this.#clients.countError(error?.code ?? 'NO_ANSWER')
     if (this.#clients.isDeleted(this.partition)) this.close()
-    else this.#leader = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
+    else this.#leaderId = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
   }
 
   #onRecords({ bytes, nextOffset }: ReadResponse): void {

@@ -12,11 +12,11 @@ import { MemoryStore, type StoreStep } from '../disk/memory-store.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { World } from './world.ts'
 
-/** Operation latencies in ms. */
+/** The latency of a disk while no fault is active. */
 export interface DiskSpeed {
   readonly syncMaxMs: number
   /** The probability that a read or a directory change is delayed. */
-  readonly slowReads: number
+  readonly slowReadRate: number
 }
 
 /** A backup of a disk. */
@@ -36,7 +36,7 @@ export class SimDisk {
   directoryId: string
   clusterId: string | null = null
   /** The kind of operation that fails with EIO until the process restarts; null = none. */
-  failing: DiskOperation | null = null
+  failingOperation: DiskOperation | null = null
   /** The fraction of those operations that fail. Below 1, a retry may succeed. */
   failingRate = 1
   slowUntilMs = 0
@@ -64,10 +64,10 @@ export class SimDisk {
   /** Attaches a process, optionally with shared syncs. */
   attach(process: SimProcess, sharedSyncs: Omit<SyncQueueOptions, 'syncAll'> | null): void {
     if (sharedSyncs !== null) this.fileSystem.shareSyncs(sharedSyncs)
-    this.failing = null
-    const pause = (delayMs: number): Promise<void> | null => (delayMs === 0 ? null : process.pause(delayMs))
+    this.failingOperation = null
+    const pause = (delayMs: number): Promise<void> | null => (delayMs === 0 ? null : process.sleep(delayMs))
     this.fileSystem.pace = (operation, bytes) => pause(this.#delayMs(operation, bytes))
-    this.fileSystem.fails = (operation) => operation === this.failing && this.#random.next() < this.failingRate
+    this.fileSystem.fails = (operation) => operation === this.failingOperation && this.#random.next() < this.failingRate
     this.store.pace = (sync) => pause(sync ? this.#syncMs() : 0)
     this.store.fails = (step) => this.#storeFails(step)
     this.store.keptAfterFailedSync = () => this.#storeRandom.pick([0, 0.5, 1])
@@ -109,7 +109,7 @@ export class SimDisk {
   /** Ends all faults. */
   heal(): void {
     this.#healed = true
-    this.failing = null
+    this.failingOperation = null
     this.slowUntilMs = 0
     this.#storeFault = null
     this.freeSpace()
@@ -129,7 +129,7 @@ export class SimDisk {
   }
 
   losePower(): void {
-    this.fileSystem = this.fileSystem.crash(this.#loss())
+    this.fileSystem = this.fileSystem.crash(this.#randomLoss())
     this.store = this.store.crash(this.#random.pick([0, 0.5, 1]))
   }
 
@@ -154,7 +154,7 @@ export class SimDisk {
     this.clusterId = copy.clusterId
   }
 
-  #loss(): CrashLoss {
+  #randomLoss(): CrashLoss {
     const seed = this.#random.below(2 ** 31)
     return this.#random.pick<CrashLoss>([
       { keep: 'none' },
@@ -173,7 +173,7 @@ export class SimDisk {
       case 'write':
         return 1 + Math.floor(bytes / 1_000_000)
       default:
-        return this.#random.chance(this.#healed ? 0 : this.#speed.slowReads) ? this.#random.between(1, 5) : 0
+        return this.#random.chance(this.#healed ? 0 : this.#speed.slowReadRate) ? this.#random.between(1, 5) : 0
     }
   }
 

@@ -51,25 +51,25 @@ export class SimNetwork {
         nowMs: () => START_MS + world.now,
         monotonicMs: () => world.now,
         schedule: (delayMs, task) => {
-          let due = true
+          let isActive = true
           world.after(Math.ceil(delayMs), () => {
-            if (due) task()
+            if (isActive) task()
           })
           return () => {
-            due = false
+            isActive = false
           }
         },
         every: (intervalMs, task) => {
-          let due = true
-          const plan = (): void =>
+          let isActive = true
+          const scheduleNext = (): void =>
             world.after(intervalMs, () => {
-              if (!due) return
-              plan()
+              if (!isActive) return
+              scheduleNext()
               task()
             })
-          plan()
+          scheduleNext()
           return () => {
-            due = false
+            isActive = false
           }
         },
       },
@@ -80,11 +80,11 @@ export class SimNetwork {
 
   /** Creates the network endpoint of a starting process. */
   open(broker: NetworkHost, process: SimProcess, identity: () => PeerIdentity): PeerNetwork {
-    const before = this.#poweredOff.get(broker.id)
+    const previousEndpoint = this.#poweredOff.get(broker.id)
     this.#poweredOff.delete(broker.id)
     this.#applyCuts()
     // The host has rebooted, and resets the connections that its peers still hold.
-    if (before !== undefined) this.#peers.leave(before)
+    if (previousEndpoint !== undefined) this.#peers.leave(previousEndpoint)
     const peers = this.#peers.create(identity, broker.id)
     process.onDeath(() => {
       if (broker.isPoweredOff) {
@@ -163,7 +163,7 @@ class ProcessPeers implements PeerNetwork {
     this.#peers.begin({
       mayReplicate: (peer) => {
         const isAllowed = listener.mayReplicate(peer)
-        if (!isAllowed) world.note(this.#broker.id, () => `rejects messages from ${JSON.stringify(peer)}`)
+        if (!isAllowed) world.addTrace(this.#broker.id, () => `rejects messages from ${JSON.stringify(peer)}`)
         return isAllowed
       },
       rejectionOf: (peer) => listener.rejectionOf(peer),
@@ -196,26 +196,26 @@ class ProcessPeers implements PeerNetwork {
   }
 
   send(message: Message<Buffer>): void {
-    this.#process.world.note(this.#broker.id, () => `sends ${describeMessage(message)}`)
+    this.#process.world.addTrace(this.#broker.id, () => `sends ${describeMessage(message)}`)
     this.#network.sentCount++
-    this.#broker.observer.sent(this.#broker, message)
+    this.#broker.observer.onSent(this.#broker, message)
     this.#peers.send(message)
   }
 
   request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
-    this.#process.world.note(
+    this.#process.world.addTrace(
       this.#broker.id,
       () => `request to broker ${brokerId}: ${kind} ${body.toString().slice(0, 200)}`,
     )
-    return this.#received(this.#peers.request(brokerId, kind, body, timeoutMs))
+    return this.#deliverToProcess(this.#peers.request(brokerId, kind, body, timeoutMs))
   }
 
   requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse> {
-    this.#process.world.note(
+    this.#process.world.addTrace(
       this.#broker.id,
       () => `request to ${address.port}: ${kind} ${body.toString().slice(0, 200)}`,
     )
-    return this.#received(this.#peers.requestAt(address, kind, body, timeoutMs))
+    return this.#deliverToProcess(this.#peers.requestAt(address, kind, body, timeoutMs))
   }
 
   broadcast(kind: string, body: Buffer, to?: number): void {
@@ -231,7 +231,7 @@ class ProcessPeers implements PeerNetwork {
   }
 
   /** Delivers the response as an event of the requesting process. */
-  #received<T>(response: Promise<T>): Promise<T> {
+  #deliverToProcess<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       response.then(
         (value) => this.#process.enter(() => resolve(value)),
@@ -242,8 +242,8 @@ class ProcessPeers implements PeerNetwork {
 }
 
 function describeMessage(message: Message<Buffer>): string {
-  const { type, from, to, term, group, ...rest } = message as Message<Buffer> & Record<string, unknown>
-  const fields = Object.entries(rest).map(([key, value]) => `${key}=${describeValue(value)}`)
+  const { type, from, to, term, group, ...otherFields } = message as Message<Buffer> & Record<string, unknown>
+  const fields = Object.entries(otherFields).map(([key, value]) => `${key}=${describeValue(value)}`)
   return `${type} ${from}->${to} of ${String(group).slice(-6)} term=${term} ${fields.join(' ')}`
 }
 

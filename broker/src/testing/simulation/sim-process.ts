@@ -10,7 +10,7 @@ export class SimProcess {
   readonly world: World
   readonly brokerId: number
   readonly #onFailed: (error: Error) => void
-  readonly #onDeath = new Set<() => void>()
+  readonly #deathListeners = new Set<() => void>()
   #alive = true
   /** Events that wait for the process to resume; null while it runs. */
   #backlog: (() => void)[] | null = null
@@ -32,17 +32,17 @@ export class SimProcess {
 
   /** Schedules an event of this process. Returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void {
-    let due = true
+    let isActive = true
     this.world.timeline.after(delayMs, () => {
-      if (due) this.enter(run)
+      if (isActive) this.enter(run)
     })
     return () => {
-      due = false
+      isActive = false
     }
   }
 
   /** Resolves after `delayMs`, or never if the process dies first. */
-  pause(delayMs: number): Promise<void> {
+  sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve))
   }
 
@@ -74,8 +74,8 @@ export class SimProcess {
 
   /** Registers a callback for the process's death. Returns a function that unregisters it. */
   onDeath(callback: () => void): () => void {
-    this.#onDeath.add(callback)
-    return () => this.#onDeath.delete(callback)
+    this.#deathListeners.add(callback)
+    return () => this.#deathListeners.delete(callback)
   }
 
   /** Reports a fatal error of the process. */
@@ -88,6 +88,6 @@ export class SimProcess {
     if (!this.#alive) return
     this.#alive = false
     this.#backlog = null
-    for (const callback of this.#onDeath) callback()
+    for (const callback of this.#deathListeners) callback()
   }
 }

@@ -39,18 +39,18 @@ export class PartitionProducer {
   #sequence = 0
   /** Incremented whenever the batches in flight are abandoned for a retry. */
   #attempt = 0
-  #leader: number
+  #leaderId: number
   #connection: Connection = connect()
   #isBackingOff = false
   /** Whether anything was acknowledged since the last failure. */
-  #established = false
+  #hasAckSinceFailure = false
   #closed = false
 
   constructor(clients: ClientHost, partition: ClientPartition, producerId: number) {
     this.#clients = clients
     this.partition = partition
     this.#producerId = producerId
-    this.#leader = clients.anyBroker()
+    this.#leaderId = clients.anyBroker()
   }
 
   /** Number of batches that are not acknowledged yet. */
@@ -65,7 +65,7 @@ export class PartitionProducer {
     this.#sequence += recordCount
     const bytes = this.#build(baseSequence, recordCount, valueBytes)
     this.#pending.push({ baseSequence, recordCount, bytes, attempt: -1 })
-    this.#clients.record(this.partition, { kind: 'invoke', ...this.#values(baseSequence, recordCount) })
+    this.#clients.record(this.partition, { kind: 'invoke', ...this.#historyFields(baseSequence, recordCount) })
     this.#sendPending()
   }
 
@@ -73,7 +73,11 @@ export class PartitionProducer {
   close(reason: string): void {
     this.#closed = true
     for (const { baseSequence, recordCount } of this.#pending) {
-      this.#clients.record(this.partition, { kind: 'info', ...this.#values(baseSequence, recordCount), error: reason })
+      this.#clients.record(this.partition, {
+        kind: 'info',
+        ...this.#historyFields(baseSequence, recordCount),
+        error: reason,
+      })
     }
     this.#pending = []
   }
@@ -93,13 +97,13 @@ export class PartitionProducer {
     return builder.buildSync({ producerId: this.#producerId, producerEpoch: 0, baseSequence })
   }
 
-  #values(first: number, count: number) {
+  #historyFields(first: number, count: number) {
     return { at: this.#clients.world.now, producer: this.#producerId, partition: this.partition.number, first, count }
   }
 
   #sendPending(): void {
     if (this.#isBackingOff) return
-    for (const pending of this.#pending.slice(0, this.#established ? IN_FLIGHT_MAX : 1)) {
+    for (const pending of this.#pending.slice(0, this.#hasAckSinceFailure ? IN_FLIGHT_MAX : 1)) {
       if (pending.attempt !== this.#attempt) this.#send(pending)
     }
   }
@@ -110,7 +114,7 @@ export class PartitionProducer {
     const { topic, topicId, partition } = this.partition
     const { observer, link } = this.#clients
     link.call<ProduceOutcome>({
-      brokerId: this.#leader,
+      brokerId: this.#leaderId,
       connection: this.#connection,
       timeoutMs: TIMEOUT_MS,
       handle: (core, respond) => {
@@ -124,7 +128,7 @@ export class PartitionProducer {
         const batch = inOwnMemory([pending.bytes])
         adoptMemory(batch, batch.length)
         replica.produce(batch, options, (outcome) => {
-          if (outcome.kind === 'ok') observer.acknowledged(current!.brokerId, replica, outcome, pending.bytes)
+          if (outcome.kind === 'ok') observer.onAcknowledged(current!.brokerId, replica, outcome, pending.bytes)
           respond(outcome)
         })
       },
@@ -142,10 +146,10 @@ export class PartitionProducer {
       return
     }
     this.#pending = this.#pending.filter((each) => each !== pending)
-    this.#established = true
+    this.#hasAckSinceFailure = true
     const { baseSequence, recordCount } = pending
     const durability = outcome?.kind === 'ok' ? outcome.durability : 'fsynced'
-    const values = this.#values(baseSequence, recordCount)
+    const values = this.#historyFields(baseSequence, recordCount)
     this.#clients.record(this.partition, { kind: 'ok', ...values, offset: ackedOffset, acks: 'all', durability })
     this.#clients.acknowledgedCount += recordCount
     this.#sendPending()
@@ -153,15 +157,15 @@ export class PartitionProducer {
 
   /** Resends all unacknowledged batches after a backoff, possibly to another broker. */
   #retry(error: StratalogError | null): void {
-    this.#clients.count(error?.code ?? 'NO_ANSWER')
+    this.#clients.countError(error?.code ?? 'NO_ANSWER')
     if (this.#clients.isDeleted(this.partition)) {
       this.close(error?.code ?? 'NO_ANSWER')
       return
     }
     this.#attempt++
-    this.#established = false
+    this.#hasAckSinceFailure = false
     this.#connection = connect()
-    this.#leader = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
+    this.#leaderId = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
     this.#isBackingOff = true
     this.#clients.world.after(this.#clients.backoffMs(), () => {
       this.#isBackingOff = false

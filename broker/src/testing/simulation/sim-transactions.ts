@@ -58,7 +58,10 @@ const RESEND_DELAY_MS_MAX = 3000
 export class SimTransactions {
   readonly #clients: ClientHost
   readonly #load: TransactionLoad
-  /** Next sequences in the history, by partition. In the log, each transaction begins with sequence 0. */
+  /**
+   * The next sequence number to record in the history, by partition. It continues across transactions, unlike the
+   * sequence in the log, which restarts at 0 with each transaction.
+   */
   readonly #sequences = new Map<number, number>()
   readonly #leaders = new Map<number, number>()
   /** By partition, the markers that the coordinator sends for the last transaction. */
@@ -98,26 +101,29 @@ export class SimTransactions {
     this.#nextTransactionId = null
     const transaction = this.#nextTransactionNumber++
     const { producerId, producerEpoch } = id
-    this.#clients.world.note(null, () => `transaction ${transaction} of ${producer} is ${producerId}:${producerEpoch}`)
+    this.#clients.world.addTrace(
+      null,
+      () => `transaction ${transaction} of ${producer} is ${producerId}:${producerEpoch}`,
+    )
     const count = random.between(1, Math.min(PARTITIONS_MAX, partitions.length))
     const parts = random
       .shuffled(partitions)
       .slice(0, count)
       .map((partition) => this.#build(partition, id, transaction))
-    const isGivenUp = random.chance(GIVE_UP_CHANCE)
+    const abortsEarly = random.chance(GIVE_UP_CHANCE)
     const state = { isDecided: false }
     const written = Promise.all(parts.map((part) => this.#write(part, state)))
-    const isWritten = await (isGivenUp ? this.#pause(random.between(1, GIVE_UP_MS_MAX)) : written)
+    const writeResults = await (abortsEarly ? this.#pause(random.between(1, GIVE_UP_MS_MAX)) : written)
     state.isDecided = true
     const outcome =
-      Array.isArray(isWritten) && !isWritten.includes(false) && random.chance(COMMIT_CHANCE) ? 'commit' : 'abort'
-    const [{ partition: some }] = parts as [PartitionWrites]
+      Array.isArray(writeResults) && !writeResults.includes(false) && random.chance(COMMIT_CHANCE) ? 'commit' : 'abort'
+    const [{ partition: firstPartition }] = parts as [PartitionWrites]
     const record = (
       event: { readonly kind: 'commit' } | { readonly kind: 'ended'; readonly outcome: 'ok' | 'failed' | 'unknown' },
     ): void => {
       const at = { at: this.#clients.world.now, producer, transaction }
       this.#clients.record(
-        some,
+        firstPartition,
         event.kind === 'commit' ? { ...event, ...at, reads: [], group: null } : { ...event, ...at },
       )
     }
@@ -141,11 +147,11 @@ export class SimTransactions {
   async #init(): Promise<TransactionId> {
     const timeoutMs = this.#load.random.pick(TRANSACTION_TIMEOUTS_MS)
     for (;;) {
-      const found = await this.#callAnyBroker((core, context) =>
+      const result = await this.#callAnyBroker((core, context) =>
         core.clients.transactions.api.init(context, 1, timeoutMs),
       )
-      if (found !== null && !isStratalogError(found)) return found.transactions[0]!
-      this.#clients.count(found?.code ?? 'NO_ANSWER')
+      if (result !== null && !isStratalogError(result)) return result.transactions[0]!
+      this.#clients.countError(result?.code ?? 'NO_ANSWER')
       await this.#pause(this.#clients.backoffMs())
     }
   }
@@ -155,7 +161,7 @@ export class SimTransactions {
     for (;;) {
       const response = await this.#requestEnd(id, outcome, parts)
       if (response !== null && (response.error === null || !response.error.retriable)) return response
-      this.#clients.count(response?.error?.code ?? 'NO_ANSWER')
+      this.#clients.countError(response?.error?.code ?? 'NO_ANSWER')
       await this.#pause(this.#clients.backoffMs())
     }
   }
@@ -167,8 +173,8 @@ export class SimTransactions {
   ): Promise<EndResponse | null> {
     const partitions = parts.map(({ partition: { topic, partition, topicId } }) => ({ topic, partition, topicId }))
     const ending = { transaction, outcome, partitions, groupIds: [] }
-    const found = await this.#callAnyBroker((core, context) => core.clients.transactions.api.end(context, [ending]))
-    return isStratalogError(found) ? { error: found, next: null } : (found?.ended[0] ?? null)
+    const result = await this.#callAnyBroker((core, context) => core.clients.transactions.api.end(context, [ending]))
+    return isStratalogError(result) ? { error: result, next: null } : (result?.ended[0] ?? null)
   }
 
   /** Calls any broker. Resolves with null if there is no response. */
@@ -200,7 +206,7 @@ export class SimTransactions {
     const batches = Array.from({ length: random.between(1, BATCHES_MAX) }, () => {
       const builder = new RecordBatchBuilder({ codec: 'none' })
       const baseSequence = sequence - first
-      for (let left = random.between(1, RECORDS_MAX); left > 0; left--) {
+      for (let remainingCount = random.between(1, RECORDS_MAX); remainingCount > 0; remainingCount--) {
         const value = encodeValueName({ producer, partition: number, sequence: sequence++ }, VALUE_BYTES)
         builder.append({ key: keyFor(partition, sequence), value, timestamp: START_MS + now })
       }
@@ -259,7 +265,7 @@ export class SimTransactions {
       }
       const { brokerId } = world.current!
       replica.produce(Buffer.from(bytes), { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true }, (outcome) => {
-        if (outcome.kind === 'ok') observer.acknowledged(brokerId, replica, outcome, bytes)
+        if (outcome.kind === 'ok') observer.onAcknowledged(brokerId, replica, outcome, bytes)
         respond(outcome)
       })
     })
@@ -299,7 +305,7 @@ export class SimTransactions {
 
   /** Looks up the leader again and backs off before the next call. */
   async #onError(partition: ClientPartition, error: StratalogError | null): Promise<void> {
-    this.#clients.count(error?.code ?? 'NO_ANSWER')
+    this.#clients.countError(error?.code ?? 'NO_ANSWER')
     const leader = error?.leader?.leaderId ?? this.#clients.leaderOf(partition)
     if (leader === null) this.#leaders.delete(partition.number)
     else this.#leaders.set(partition.number, leader)

@@ -20,7 +20,9 @@ export interface BrokerSimReport {
   readonly seed: number
   /** Hash of everything that happened: the same for every run of the seed. */
   readonly hash: string
+  /** Number of simulation events that ran. */
   readonly events: number
+  /** Number of Raft messages that were sent. */
   readonly messages: number
   readonly simulatedMs: number
   readonly faults: ReadonlyMap<BrokerFaultKind, number>

@@ -34,7 +34,7 @@ export class World {
   /** The process that owns the current event. */
   current: CurrentProcess | null = null
   /** Called after each event, once everything has settled. */
-  settled: () => void = () => undefined
+  afterEvent: () => void = () => undefined
 
   constructor(seed: number, trace: SimTrace | null) {
     this.seed = seed
@@ -52,7 +52,7 @@ export class World {
   }
 
   /** Adds a line to the trace, if tracing is enabled. */
-  note(source: number | null, text: () => string): void {
+  addTrace(source: number | null, text: () => string): void {
     this.trace?.(this.timeline.now, source, text())
   }
 
@@ -74,7 +74,7 @@ export class World {
     try {
       await new Promise<void>((resolve) => {
         const turn = (): void => {
-          this.#guard(() => this.settled())
+          this.#guard(() => this.afterEvent())
           this.current = null
           if (this.violation !== null || done() || !this.#step()) resolve()
           else setImmediate(turn)
@@ -114,7 +114,7 @@ export class World {
   #end(violation: InvariantViolation): void {
     if (this.violation !== null) return
     this.violation = violation
-    this.note(null, () => `**** ${violation.message}`)
+    this.addTrace(null, () => `**** ${violation.message}`)
   }
 }
 

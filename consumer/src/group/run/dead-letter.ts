@@ -63,7 +63,7 @@ export async function sendDeadLetter(
 export class DeadLetterTopics {
   readonly #client: Client
   readonly #group: string
-  readonly #known = new Map<string, Promise<void>>()
+  readonly #ensured = new Map<string, Promise<void>>()
 
   constructor(client: Client, group: string) {
     this.#client = client
@@ -77,11 +77,11 @@ export class DeadLetterTopics {
    * Errors: the broker's error if it rejects the topic, with the command to create it as the hint; CANCELLED.
    */
   ensure(name: string, source: string | null, signal: AbortSignal): Promise<void> {
-    const known = this.#known.get(name)
+    const known = this.#ensured.get(name)
     if (known !== undefined) return known
     const ensuring = this.#ensure(name, source, signal)
-    this.#known.set(name, ensuring)
-    ensuring.catch(() => this.#known.delete(name))
+    this.#ensured.set(name, ensuring)
+    ensuring.catch(() => this.#ensured.delete(name))
     return ensuring
   }
 
@@ -105,11 +105,11 @@ export class DeadLetterTopics {
       })
     } catch (error) {
       if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) return
-      throw isStratalogError(error) && !signal.aborted ? notCreated(wanted, error) : error
+      throw isStratalogError(error) && !signal.aborted ? topicCreationError(wanted, error) : error
     }
   }
 
-  /** null = it does not exist. */
+  /** Returns null if the topic does not exist. */
   async #describe(name: string, signal: AbortSignal): Promise<TopicMetadata | null> {
     try {
       const [topic] = await this.#client.admin.describeTopics([name], { signal })
@@ -154,7 +154,10 @@ export class DeadLetterTopics {
   }
 }
 
-function notCreated({ name, partitionCount = 0, configs = {} }: NewTopic, cause: StratalogError): StratalogError {
+function topicCreationError(
+  { name, partitionCount = 0, configs = {} }: NewTopic,
+  cause: StratalogError,
+): StratalogError {
   const options = Object.entries(configs).map(([key, value]) => ` --config ${key}=${value}`)
   const partitions = partitionCount === 0 ? '' : ` --partitions ${partitionCount}`
   const hint =

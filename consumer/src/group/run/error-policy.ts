@@ -57,7 +57,11 @@ const RETRY_NAMES: OptionNames<RetryPolicy> = { attempts: true, initialBackoffMs
 const FINAL_POLICIES = "'fail', 'skip', {deadLetter: topic or function}"
 const POLICIES = `${FINAL_POLICIES}, {retry: {attempts}, otherwise}`
 
-/** @param name of the option, for errors. Errors: INVALID_CONFIG naming the option, its value and what is allowed. */
+/**
+ * Validates a policy and fills in its defaults.
+ * Errors: INVALID_CONFIG naming the option, its value and what is allowed.
+ * @param name the option's name, for error messages.
+ */
 export function resolvePolicy<K, V>(policy: ErrorPolicy<K, V>, name: string): ResolvedPolicy<K, V> {
   const isObject = typeof policy === 'object' && policy !== null
   if (isObject) checkOptions(`${name} of run`, policy, POLICY_NAMES)

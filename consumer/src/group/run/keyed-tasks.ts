@@ -19,8 +19,8 @@ export class KeyedTasks<T> {
   readonly #changed = new ChangeSignal()
 
   /**
-   * @param concurrency tasks that run at a time.
-   * @param work must not reject.
+   * @param concurrency the maximum number of tasks that run at a time.
+   * @param work runs a task; must not reject.
    */
   constructor(concurrency: number, work: (task: T) => Promise<void>) {
     this.#concurrency = concurrency
@@ -73,11 +73,11 @@ export class KeyedTasks<T> {
         continue
       }
       this.#activeCount++
-      void this.#work(task).finally(() => this.#done(queue))
+      void this.#work(task).finally(() => this.#onTaskDone(queue))
     }
   }
 
-  #done(queue: KeyQueue<T>): void {
+  #onTaskDone(queue: KeyQueue<T>): void {
     this.#activeCount--
     this.#size--
     // Move the key to the end of the queue, so that a key with many tasks does not delay other keys.

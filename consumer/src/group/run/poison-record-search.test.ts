@@ -36,7 +36,7 @@ class Search {
   give(partition: GroupPartition, from: number, end: number): boolean[] {
     const taken: boolean[] = []
     for (let offset = from; offset < end; offset++) {
-      taken.push(this.suspects.take({ record: { offset } as never, partition }))
+      taken.push(this.suspects.enqueueIfSuspected({ record: { offset } as never, partition }))
     }
     return taken
   }
@@ -52,7 +52,7 @@ test('a long backlog is handled in windows, up to its original end', async () =>
   const search = new Search()
   const partition = partitionWith(0, 250, { count: 1, endOffset: null, underWay: false })
   search.give(partition, 0, 252)
-  await search.suspects.idle()
+  await search.suspects.whenIdle()
   const notes = search.log.filter((line) => line.startsWith('note'))
   assert.deepEqual(notes, [
     'note 0:0..1 count 1',
@@ -71,7 +71,7 @@ test('records of a window in which a member crashed are handled one by one, unti
   const found = partitionWith(1, 900, { count: 4, endOffset: 8, underWay: false })
   search.give(window, 11, 14)
   search.give(found, 7, 9)
-  await search.suspects.idle()
+  await search.suspects.whenIdle()
   assert.deepEqual(search.log, [
     'note 0:11..12 count 2',
     '0:11',
@@ -89,7 +89,7 @@ test('records after the suspect range do not overtake those that wait for their 
   const search = new Search()
   const partition = partitionWith(0, 1, { count: 1, endOffset: null, underWay: false })
   assert.deepEqual(search.give(partition, 0, 2), [true, true])
-  await search.suspects.idle()
+  await search.suspects.whenIdle()
   assert.deepEqual(search.log, ['note 0:0..1 count 1', '0:0', '0:1 as usual', 'settle'])
 })
 
@@ -98,6 +98,6 @@ test('waiting records are abandoned with their partition', async () => {
   const partition = partitionWith(0, 90, { count: 1, endOffset: null, underWay: false })
   search.give(partition, 0, 5)
   assert.equal(search.suspects.remove((task) => task.partition === partition).length, 4)
-  await search.suspects.idle()
+  await search.suspects.whenIdle()
   assert.deepEqual(search.log, ['note 0:0..1 count 1', '0:0', 'settle'])
 })

@@ -29,6 +29,7 @@ export interface PoisonRecordSearchOptions<Task extends SearchedTask> {
    * @param crashCount the number of processes that the record has crashed.
    */
   readonly work: (task: Task, crashCount: number) => Promise<void>
+  /** Hands a task that is not suspected back for normal handling. */
   readonly release: (task: Task) => void
   /**
    * Commits `offset` together with the window's range. Also commits the processed offsets of `former`, the partition of
@@ -42,6 +43,7 @@ export interface PoisonRecordSearchOptions<Task extends SearchedTask> {
   readonly commitProcessed: () => void
 }
 
+/** A partition that may contain a poison record. */
 interface Suspect<Task> {
   readonly partition: GroupPartition
   /** End of the suspected records (exclusive). */
@@ -51,7 +53,8 @@ interface Suspect<Task> {
   /** The offset of the only suspected record; null if several are suspected. */
   readonly foundOffset: number | null
   readonly windowRecords: number
-  readonly count: number
+  /** The crash count stored with the partition's interruption. */
+  readonly crashCount: number
   readonly waiting: Task[]
 }
 
@@ -75,12 +78,12 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
    * Queues the task if its record is suspected.
    * @returns false if the record can be handled as usual.
    */
-  take(task: Task): boolean {
+  enqueueIfSuspected(task: Task): boolean {
     const { partition, record } = task
     if (partition.interrupted === null) return false
     const suspect = this.#suspects.get(partition) ?? this.#begin(partition, record.offset)
     if (suspect.waiting.length === 0 && record.offset >= suspect.endOffset && this.#windowPartition !== partition) {
-      this.#clear(suspect)
+      this.#endSuspicion(suspect)
       return false
     }
     suspect.waiting.push(task)
@@ -104,7 +107,7 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     while (this.#waitingCount >= limit) await this.#changed.wait()
   }
 
-  async idle(): Promise<void> {
+  async whenIdle(): Promise<void> {
     while (this.#isRunning) await this.#changed.wait()
   }
 
@@ -115,12 +118,12 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     const end = endOffset ?? partition.state?.bounds.visibleEnd ?? offset
     const windowRecords = isLocated || end - offset <= WINDOW_RECORDS ? 1 : WINDOW_RECORDS
     const foundOffset = endOffset === offset + 1 ? offset : null
-    const suspect = { partition, endOffset: end, isLocated, foundOffset, windowRecords, count, waiting: [] }
+    const suspect = { partition, endOffset: end, isLocated, foundOffset, windowRecords, crashCount: count, waiting: [] }
     this.#suspects.set(partition, suspect)
     return suspect
   }
 
-  #clear({ partition }: Suspect<Task>): void {
+  #endSuspicion({ partition }: Suspect<Task>): void {
     partition.interrupted = null
     partition.interruption = null
     this.#suspects.delete(partition)
@@ -128,7 +131,7 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
 
   async #run(): Promise<void> {
     this.#isRunning = true
-    for (let suspect = this.#next(); suspect !== undefined; suspect = this.#next()) {
+    for (let suspect = this.#nextSuspect(); suspect !== undefined; suspect = this.#nextSuspect()) {
       if (suspect.waiting[0]!.record.offset < suspect.endOffset) await this.#runWindow(suspect)
       else this.#releaseAll(suspect)
       this.#changed.notify()
@@ -140,7 +143,7 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     this.#options.commitProcessed()
   }
 
-  #next(): Suspect<Task> | undefined {
+  #nextSuspect(): Suspect<Task> | undefined {
     for (const suspect of this.#suspects.values()) {
       if (suspect.waiting.length === 0) continue
       this.#suspects.delete(suspect.partition)
@@ -151,24 +154,24 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
   }
 
   #releaseAll(suspect: Suspect<Task>): void {
-    this.#clear(suspect)
+    this.#endSuspicion(suspect)
     this.#waitingCount -= suspect.waiting.length
     for (const task of suspect.waiting.splice(0)) this.#options.release(task)
   }
 
   async #runWindow(suspect: Suspect<Task>): Promise<void> {
-    const { partition, endOffset, isLocated, foundOffset, windowRecords, count, waiting } = suspect
+    const { partition, endOffset, isLocated, foundOffset, windowRecords, crashCount, waiting } = suspect
     const { commitWindowStart, work } = this.#options
     const firstAfterEnd = waiting.findIndex(({ record }) => record.offset >= endOffset)
     const window = waiting.splice(0, Math.min(windowRecords, firstAfterEnd < 0 ? waiting.length : firstAfterEnd))
     this.#waitingCount -= window.length
     const first = window[0]!.record.offset
-    partition.interruption = { count, endOffset: window.at(-1)!.record.offset + 1, underWay: true }
+    partition.interruption = { count: crashCount, endOffset: window.at(-1)!.record.offset + 1, underWay: true }
     const former = this.#windowPartition === partition ? null : this.#windowPartition
     // Set before awaiting, so that records that arrive meanwhile do not overtake the window.
     this.#windowPartition = partition
     await commitWindowStart(partition, first, former)
-    await Promise.all(window.map((task) => work(task, first === foundOffset ? count : 0)))
-    partition.interruption = { count, endOffset: isLocated ? endOffset : null, underWay: false }
+    await Promise.all(window.map((task) => work(task, first === foundOffset ? crashCount : 0)))
+    partition.interruption = { count: crashCount, endOffset: isLocated ? endOffset : null, underWay: false }
   }
 }

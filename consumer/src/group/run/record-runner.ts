@@ -49,11 +49,11 @@ interface Task<K, V> {
 
 export class RecordRunner<K, V> {
   readonly #session: GroupSession<K, V>
-  readonly #run: ResolvedRunOptions<K, V>
+  readonly #options: ResolvedRunOptions<K, V>
   readonly #sourceFor: (observer: DeliveryObserver<K, V>) => PullSource<K, V>
   readonly #onPoisoned: (event: PoisonedEvent) => void
   readonly #endSubscription: (error: StratalogError) => void
-  /** null = the run has no transactions. */
+  /** The series of transactions that commits the handlers' outputs; null = the run has no transactions. */
   #series: RecordSeries<Task<K, V>> | null = null
   readonly #tasks: KeyedTasks<Task<K, V>>
   readonly #poisonSearch: PoisonRecordSearch<Task<K, V>>
@@ -71,12 +71,14 @@ export class RecordRunner<K, V> {
     endSubscription: (error: StratalogError) => void,
   ) {
     this.#session = session
-    this.#run = run
+    this.#options = run
     this.#sourceFor = sourceFor
     this.#onPoisoned = onPoisoned
     this.#endSubscription = endSubscription
     this.#tasks = new KeyedTasks(run.concurrency, (task) =>
-      task.onProcessingEnded === undefined ? this.#work(task) : this.#work(task).then(() => this.#reportSettled(task)),
+      task.onProcessingEnded === undefined
+        ? this.#work(task)
+        : this.#work(task).then(() => this.#notifyWhenProcessingEnds(task)),
     )
     const { commits, member } = session
     this.#poisonSearch = new PoisonRecordSearch({
@@ -93,7 +95,7 @@ export class RecordRunner<K, V> {
   /** Runs until the subscription ends, the signal is aborted, or a record fails. */
   async run(): Promise<void> {
     const { handover, commits, ended, member } = this.#session
-    const { signal, transactions } = this.#run
+    const { signal, transactions } = this.#options
     if (transactions !== null) this.#series = await this.#openSeries(transactions)
     // Once a close stops waiting for handlers, the run stops waiting too.
     const abandoned = new Latch()
@@ -123,7 +125,7 @@ export class RecordRunner<K, V> {
 
   /** Resolves when no more records come and none is being processed. Never rejects. */
   async #handleAll(records: RecordIterator<K, V>): Promise<void> {
-    const { inFlightMax } = this.#run
+    const { inFlightMax } = this.#options
     try {
       await this.#ensureDeadLetterTopic()
       for (;;) {
@@ -140,7 +142,7 @@ export class RecordRunner<K, V> {
     await records.return()
     // Waiting records are left to the next owner, as if they had not been delivered.
     this.#remove(() => true)
-    await this.#poisonSearch.idle()
+    await this.#poisonSearch.whenIdle()
     await this.#tasks.waitForCapacity(1)
     await this.#series?.end(this.#session.member.client.options.requestTimeoutMs)
   }
@@ -148,7 +150,7 @@ export class RecordRunner<K, V> {
   #openSeries(transactions: NonNullable<ResolvedRunOptions<K, V>['transactions']>): Promise<RecordSeries<Task<K, V>>> {
     return openRecordSeries(transactions, this.#session, {
       onDropped: ({ entry }) => entry.abandon(),
-      onRefused: (task, error) => this.#onRefused(task, error),
+      onRefused: (task, error) => this.#onOutputsRejected(task, error),
       onFailed: (error) => {
         this.#stop(error)
         // Only the group knows which offsets are committed, so a new member must fetch them.
@@ -169,7 +171,7 @@ export class RecordRunner<K, V> {
    * start.
    */
   async #ensureDeadLetterTopic(): Promise<void> {
-    const { onError } = this.#run
+    const { onError } = this.#options
     const final = typeof onError === 'function' ? null : onError.final
     const deadLetter = typeof final === 'object' ? final?.deadLetter : null
     if (typeof deadLetter === 'string') await this.#deadLetterTopics.ensure(deadLetter, null, this.#stopping.signal)
@@ -194,7 +196,7 @@ export class RecordRunner<K, V> {
     if (delivered === null) return
     const task: Task<K, V> = { record, ...delivered, outputs: null }
     if (this.#series !== null) task.outputs = this.#series.add(delivered.partition, task)
-    if (this.#run.maxDeliveries === 0 || !this.#poisonSearch.take(task)) this.#begin(task)
+    if (this.#options.maxDeliveries === 0 || !this.#poisonSearch.enqueueIfSuspected(task)) this.#begin(task)
   }
 
   #begin(task: Task<K, V>): void {
@@ -204,7 +206,7 @@ export class RecordRunner<K, V> {
   }
 
   #keyOf({ rawKey }: ConsumerRecord<K, V>, partition: GroupPartition): string | null {
-    if (this.#run.order === 'partition') return partition.key
+    if (this.#options.order === 'partition') return partition.key
     return rawKey === null ? null : `${partition.key} ${rawKey.toString('latin1')}`
   }
 
@@ -213,15 +215,15 @@ export class RecordRunner<K, V> {
       abandonAndNotify(task)
   }
 
-  #reportSettled({ outputs, onProcessingEnded = () => {} }: Task<K, V>): void {
+  #notifyWhenProcessingEnds({ outputs, onProcessingEnded = () => {} }: Task<K, V>): void {
     if (outputs === null) onProcessingEnded()
     else withAbort(outputs.settled(), this.#stopping.signal).then(onProcessingEnded, onProcessingEnded)
   }
 
-  /** Never rejects. */
+  /** Runs the handler for one record, with retries according to the error policy. Never rejects. */
   async #work(task: Task<K, V>): Promise<void> {
     const { handover, stalledHandlers, member } = this.#session
-    const { handler, maxDeliveries } = this.#run
+    const { handler, maxDeliveries } = this.#options
     const { record, partition, entry, outputs, crashCount = 0 } = task
     if (this.#series?.isFull) await this.#waitForOutputCapacity(this.#series)
     while (handover.suspended !== null) await handover.suspended
@@ -230,7 +232,7 @@ export class RecordRunner<K, V> {
       return
     }
     if (maxDeliveries > 0 && crashCount >= maxDeliveries) {
-      await this.#afterFailure(task, deliveriesExceeded(record, crashCount), crashCount)
+      await this.#afterFailure(task, deliveriesExceededError(record, crashCount), crashCount)
       return
     }
     for (let attempt = 1; ; attempt++) {
@@ -257,12 +259,12 @@ export class RecordRunner<K, V> {
    */
   async #afterFailure(task: Task<K, V>, error: unknown, attempt: number): Promise<boolean> {
     const { record, partition, entry } = task
-    const { onError } = this.#run
+    const { onError } = this.#options
     const abortSignal = this.#abortSignalFor(partition)
     try {
       // A cancelled attempt is not the record's fault, so the next owner or run handles it.
       if (isCancellation(error) && abortSignal.aborted) throw error
-      if (isStratalogError(error, 'CLIENT_CLOSED')) throw handlerFailed(record, attempt, error)
+      if (isStratalogError(error, 'CLIENT_CLOSED')) throw handlerFailedError(record, attempt, error)
       const policy = typeof onError === 'function' ? await decide(onError, error, record, attempt) : onError
       if (attempt >= policy.attempts || !isRetriable(error)) {
         await this.#applyFinalPolicy(task, policy.final, error, attempt)
@@ -285,7 +287,7 @@ export class RecordRunner<K, V> {
     const { client, group } = this.#session.member
     const { record, partition } = task
     const { topic, partition: number, offset } = record
-    if (final === 'fail') throw handlerFailed(record, attempts, error)
+    if (final === 'fail') throw handlerFailedError(record, attempts, error)
     // Discard the handler's outputs.
     const tx = task.outputs?.attempt() ?? null
     if (final !== 'skip') {
@@ -310,7 +312,7 @@ export class RecordRunner<K, V> {
   }
 
   /** Applies the error policy to a record whose outputs the cluster permanently rejects. */
-  #onRefused(task: Task<K, V>, error: StratalogError): void {
+  #onOutputsRejected(task: Task<K, V>, error: StratalogError): void {
     const attempts = task.outputs?.attemptCount ?? 1
     if (!task.wasRejected) {
       task.wasRejected = true
@@ -319,7 +321,7 @@ export class RecordRunner<K, V> {
     }
     // The dead letter was rejected too.
     abandon(task)
-    this.#stop(handlerFailed(task.record, attempts, error))
+    this.#stop(handlerFailedError(task.record, attempts, error))
   }
 
   #abortSignalFor(partition: GroupPartition): AbortSignal {
@@ -353,12 +355,12 @@ function describePosition<K, V>({ topic, partition, offset }: ConsumerRecord<K, 
   return `offset ${offset} of ${topic}-${partition}`
 }
 
-function deliveriesExceeded<K, V>(record: ConsumerRecord<K, V>, count: number): StratalogError {
+function deliveriesExceededError<K, V>(record: ConsumerRecord<K, V>, count: number): StratalogError {
   const text = `${describePosition(record)} has crashed ${count} processes that handled it`
   return errorOf(record, 'DELIVERIES_EXCEEDED', text, undefined, { deliveries: String(count) })
 }
 
-function handlerFailed<K, V>(record: ConsumerRecord<K, V>, attempts: number, cause: unknown): StratalogError {
+function handlerFailedError<K, V>(record: ConsumerRecord<K, V>, attempts: number, cause: unknown): StratalogError {
   const attemptsText = attempts === 1 ? '' : ` ${attempts} times`
   return errorOf(
     record,

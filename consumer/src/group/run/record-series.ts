@@ -8,7 +8,7 @@ export type RecordSeries<Task> = TransactionSeries<unknown, unknown, Task>
 /** The handle through which one record's outputs join the transaction series. */
 export type RecordOutputs = SeriesInput<unknown, unknown>
 
-/** Errors: CLIENT_CLOSED of the producer. */
+/** Opens a series of consecutive transactions for a run. Errors: CLIENT_CLOSED if the producer is closed. */
 export function openRecordSeries<K, V, Task extends HandledRecord>(
   source: TransactionSource<unknown, unknown>,
   session: GroupSession<K, V>,

@@ -13,7 +13,7 @@ import {
 } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
 import { type BatchView, iterateBatches, verifyBatchCrc } from '@stratalog/proto/records'
-import { batchCorrupt, endsBefore, logTruncated, rangeDeleted, topicRecreated } from '../errors.ts'
+import { batchCorrupt, logTruncated, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
 import { type ClusterReadOptions, type PulledData, pull } from './fetch-pull.ts'
@@ -30,16 +30,16 @@ export async function* readCluster(
   const attempts = new ReadAttempts(client, split, options.signal, readOptions)
   while (cursor.position < split.endOffset) {
     try {
-      const broker = await attempts.broker()
+      const broker = await attempts.chooseBroker()
       const { position: fromOffset, lastEpoch } = cursor
       const pulled = pull(client, { ...options, ...readOptions, split, broker, fromOffset, lastEpoch })
       for await (const data of pulled) {
-        attempts.succeeded()
+        attempts.recordSuccess()
         yield* validChunks(split, data, cursor, options.skipCorrupt)
       }
     } catch (error) {
       throwIfAborted(options.signal)
-      await attempts.failed(error, cursor.position)
+      await attempts.handleFailure(error, cursor.position)
     }
   }
 }
@@ -61,7 +61,11 @@ function* validChunks(
   skipCorrupt: boolean,
 ): Generator<SourceChunk, void, undefined> {
   const all = batchesIn(split, bytes, cursor.position)
-  const moveTo = (offset: number, batches: readonly BatchView[], corrupt: SourceChunk['corrupt']): SourceChunk => {
+  const chunkEndingAt = (
+    offset: number,
+    batches: readonly BatchView[],
+    corrupt: SourceChunk['corrupt'],
+  ): SourceChunk => {
     cursor.position = Math.max(cursor.position, offset)
     return { bytes, batches, nextOffset: cursor.position, file: null, corrupt }
   }
@@ -74,19 +78,19 @@ function* validChunks(
       continue
     }
     const last = valid.at(-1)
-    if (last !== undefined) yield moveTo(last.header.lastOffset + 1, valid, null)
+    if (last !== undefined) yield chunkEndingAt(last.header.lastOffset + 1, valid, null)
     valid = []
     const startOffset = cursor.position
     const error = batchCorrupt(split, startOffset, 'its CRC does not match', null)
     if (!skipCorrupt) throw error
     // The last offset in a corrupt header cannot be trusted, so use the base offset of the next batch.
     const corruptEnd = all[index + 1]?.header.baseOffset ?? nextOffset
-    yield moveTo(Math.min(corruptEnd, split.endOffset), [], { startOffset, error })
+    yield chunkEndingAt(Math.min(corruptEnd, split.endOffset), [], { startOffset, error })
   }
-  yield moveTo(nextOffset, valid, null)
+  yield chunkEndingAt(nextOffset, valid, null)
 }
 
-/** Errors: CORRUPT_MESSAGE if the message is not a sequence of batches. */
+/** Parses the batches in `bytes`. Errors: CORRUPT_MESSAGE if the bytes are not a sequence of batches. */
 function batchesIn(split: ReplaySplit, bytes: Buffer, position: number): BatchView[] {
   try {
     return [...iterateBatches(bytes)]
@@ -104,7 +108,7 @@ class ReadAttempts {
   readonly #options: ClusterReadOptions
   #failureCount = 0
   #failingSinceMs = 0
-  #unknownCount = 0
+  #unknownTopicCount = 0
 
   constructor(client: Client, split: ReplaySplit, signal: AbortSignal | undefined, options: ClusterReadOptions) {
     this.#client = client
@@ -117,12 +121,12 @@ class ReadAttempts {
    * Returns the broker to read from: any live replica if that is allowed and no attempt has failed, otherwise the
    * leader. Errors: UNKNOWN_TOPIC_ID, network errors.
    */
-  async broker(): Promise<BrokerAddress> {
+  async chooseBroker(): Promise<BrokerAddress> {
     const { topic, partition, startOffset } = this.#split
     const { metadata } = this.#client
     const signal = this.#signal
     if (this.#failureCount > 0) await metadata.refresh([topic], { signal })
-    await this.#checkId()
+    await this.#checkTopicId()
     const leader = await metadata.leader(topic, partition, { signal })
     if (this.#options.readFrom === 'leader' || this.#failureCount > 0) return leader
     const live = new Set((await metadata.topic(topic, { signal })).partitions[partition]?.liveReplicas)
@@ -131,13 +135,13 @@ class ReadAttempts {
     return brokers.length === 0 ? leader : brokers[splitHash(partition, startOffset) % brokers.length]!
   }
 
-  succeeded(): void {
+  recordSuccess(): void {
     this.#failureCount = 0
-    this.#unknownCount = 0
+    this.#unknownTopicCount = 0
   }
 
-  /** Waits before the next attempt. Throws errors that are final. */
-  async failed(error: unknown, position: number): Promise<void> {
+  /** Throws if the error is final. Otherwise waits until the next attempt may start. */
+  async handleFailure(error: unknown, position: number): Promise<void> {
     if (!isStratalogError(error)) throw error
     const { topic, partition, endOffset } = this.#split
     const nowMs = performance.now()
@@ -145,15 +149,15 @@ class ReadAttempts {
     if (error.code === 'OFFSET_OUT_OF_RANGE') {
       // Each replica applies retention independently, so the leader may still have records that a follower has deleted.
       if (this.#options.readFrom === 'any' && this.#failureCount === 1) return
-      throw this.#outOfRange(error, position)
+      throw this.#outOfRangeError(error, position)
     }
     if (error.code === 'UNKNOWN_TOPIC_ID' && error.metadata['plannedTopicId'] !== undefined) throw error
     if (error.code === 'UNKNOWN_TOPIC_OR_PARTITION' || error.code === 'UNKNOWN_TOPIC_ID') {
-      if (++this.#unknownCount >= UNKNOWN_TOPIC_ATTEMPTS) throw error
+      if (++this.#unknownTopicCount >= UNKNOWN_TOPIC_ATTEMPTS) throw error
     } else if (!error.retriable && error.code !== 'PARTITION_DAMAGED') throw error
     // PARTITION_DAMAGED is retried, because the broker abandons the corrupt replica and another one becomes the leader.
     if (nowMs - this.#failingSinceMs > this.#options.retryTimeoutMs) {
-      throw error.code === 'OFFSET_NOT_AVAILABLE' ? endsBefore(this.#split, endOffset, position) : error
+      throw error.code === 'OFFSET_NOT_AVAILABLE' ? sourceEndsEarly(this.#split, endOffset, position) : error
     }
     const { leader } = error
     if (leader !== null && leader.host !== null && leader.port !== null) {
@@ -165,7 +169,7 @@ class ReadAttempts {
   }
 
   /** Errors: UNKNOWN_TOPIC_ID if the topic was re-created since the plan, confirmed by a metadata refresh. */
-  async #checkId(): Promise<void> {
+  async #checkTopicId(): Promise<void> {
     const { topic, topicId } = this.#split
     const { metadata } = this.#client
     const options = { signal: this.#signal }
@@ -176,11 +180,11 @@ class ReadAttempts {
     if (found !== topicId) throw topicRecreated(this.#split, found)
   }
 
-  #outOfRange(error: StratalogError, position: number): StratalogError {
+  #outOfRangeError(error: StratalogError, position: number): StratalogError {
     const { logStartOffset, visibleEnd, divergingEpoch } = error.metadata
     if (divergingEpoch !== undefined) return logTruncated(this.#split, position, error)
     if (Number(logStartOffset) > position) return rangeDeleted(this.#split, position, Number(logStartOffset))
-    if (visibleEnd !== undefined) return endsBefore(this.#split, this.#split.endOffset, Number(visibleEnd))
+    if (visibleEnd !== undefined) return sourceEndsEarly(this.#split, this.#split.endOffset, Number(visibleEnd))
     return error
   }
 }

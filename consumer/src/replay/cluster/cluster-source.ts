@@ -29,7 +29,7 @@ export interface ClusterSourceOptions {
   readonly stallTimeoutMs?: number | undefined
 }
 
-const OPTIONS: OptionNames<ClusterSourceOptions> = {
+const OPTION_NAMES: OptionNames<ClusterSourceOptions> = {
   readFrom: true,
   isolation: true,
   retryTimeoutMs: true,
@@ -40,7 +40,7 @@ const STALL_TIMEOUT_MS: NumberRange = { default: 15_000, min: 100, max: 3_600_00
 
 /** Creates a source that reads from a cluster, starting on first use. The caller must close `client`. */
 export function clusterSource(client: Client, options: ClusterSourceOptions = {}): ReplaySource {
-  checkOptions('clusterSource', options, OPTIONS)
+  checkOptions('clusterSource', options, OPTION_NAMES)
   const readOptions = {
     readFrom: checkedChoice('readFrom', options.readFrom, ['any', 'leader'] as const, 'any'),
     isolation: checkedChoice('isolation', options.isolation, ISOLATIONS, 'committed'),

@@ -15,7 +15,7 @@ type FetchData = stratalog.v1.FetchData.$Properties
 const STUCK_FACTOR = 4
 /** Number of stall checks per stall timeout. */
 const CHECKS_PER_TIMEOUT = 10
-/** Approximate sizes of requests, which bound the bytes waiting to be sent. */
+/** Approximate sizes of a start request and a credit request, for limiting the bytes that wait to be sent. */
 const START_BYTES = 160
 const CREDIT_BYTES = 24
 /** The fetch handle of the stream's only partition. */
@@ -44,7 +44,7 @@ export interface PulledData {
   readonly nextOffset: number
 }
 
-/** Yields the data of the range in order, until its end. Errors: those of the broker; STALLED. */
+/** Yields the data of the range in order, until its end. Errors: any error from the broker; STALLED. */
 export async function* pull(client: Client, options: PullOptions): AsyncGenerator<PulledData, void, undefined> {
   const { split } = options
   const inbox = new Inbox(options)
@@ -52,7 +52,7 @@ export async function* pull(client: Client, options: PullOptions): AsyncGenerato
     onData: (data) => inbox.put(data),
     onEnd: (error) => inbox.fail(error ?? endedEarly(options)),
   })
-  const watch = setInterval(() => inbox.watch(), options.stallTimeoutMs / CHECKS_PER_TIMEOUT)
+  const stallTimer = setInterval(() => inbox.checkStalled(), options.stallTimeoutMs / CHECKS_PER_TIMEOUT)
   const stopListening = onAbort(options.signal, () => inbox.fail(new StratalogError('CANCELLED')))
   try {
     const start = {
@@ -76,7 +76,7 @@ export async function* pull(client: Client, options: PullOptions): AsyncGenerato
     }
   } finally {
     stopListening()
-    clearInterval(watch)
+    clearInterval(stallTimer)
     stream.close({ discardConnection: inbox.isConnectionDead })
   }
 }
@@ -84,12 +84,12 @@ export async function* pull(client: Client, options: PullOptions): AsyncGenerato
 /** Data that was received and not taken yet, and the error that ended the stream. */
 class Inbox {
   readonly #options: PullOptions
-  readonly #waiting: PulledData[] = []
+  readonly #unread: PulledData[] = []
   #position: number
   #error: StratalogError | null = null
   #wake: (() => void) | null = null
-  #receivedMs = performance.now()
-  #progressMs = performance.now()
+  #lastMessageMs = performance.now()
+  #lastProgressMs = performance.now()
   isConnectionDead = false
 
   constructor(options: PullOptions) {
@@ -98,7 +98,7 @@ class Inbox {
   }
 
   put(entries: readonly FetchData[]): void {
-    this.#receivedMs = performance.now()
+    this.#lastMessageMs = performance.now()
     for (const entry of entries) {
       if (entry.handle !== HANDLE) continue
       if (entry.error) {
@@ -110,8 +110,8 @@ class Inbox {
       const bytes = toBuffer(entry.recordBatches)
       if (bytes.length === 0 && nextOffset === this.#position) continue
       this.#position = nextOffset
-      this.#progressMs = this.#receivedMs
-      this.#waiting.push({ bytes, nextOffset })
+      this.#lastProgressMs = this.#lastMessageMs
+      this.#unread.push({ bytes, nextOffset })
     }
     this.#wakeUp()
   }
@@ -122,12 +122,12 @@ class Inbox {
     this.#wakeUp()
   }
 
-  /** null at the end of the range. */
+  /** Waits for the next data; returns null at the end of the range. */
   async take(): Promise<PulledData | null> {
     for (;;) {
-      const data = this.#waiting.shift()
+      const data = this.#unread.shift()
       if (data !== undefined) {
-        this.#progressMs = performance.now()
+        this.#lastProgressMs = performance.now()
         return data
       }
       if (this.#position >= this.#options.split.endOffset) return null
@@ -139,16 +139,16 @@ class Inbox {
   }
 
   /** Fails when the broker has sent no message, or no data, for too long. */
-  watch(): void {
+  checkStalled(): void {
     const nowMs = performance.now()
     // Unread data holds back credit, so the broker's silence is expected.
-    if (this.#waiting.length > 0) return
+    if (this.#unread.length > 0) return
     const { broker, stallTimeoutMs } = this.#options
     const name = formatAddress(broker)
-    if (nowMs - this.#receivedMs > stallTimeoutMs) {
+    if (nowMs - this.#lastMessageMs > stallTimeoutMs) {
       this.isConnectionDead = true
       this.fail(new StratalogError('STALLED', `received nothing from ${name} for ${stallTimeoutMs} ms`))
-    } else if (nowMs - this.#progressMs > STUCK_FACTOR * stallTimeoutMs) {
+    } else if (nowMs - this.#lastProgressMs > STUCK_FACTOR * stallTimeoutMs) {
       const text = `${name} has been at offset ${this.#position} for ${STUCK_FACTOR * stallTimeoutMs} ms`
       this.fail(new StratalogError('STALLED', text))
     }

@@ -29,12 +29,12 @@ interface CredentialsResponse {
   readonly problem: string
 }
 
-const shared = new WeakMap<Client, SourceAccess>()
+const accessByClient = new WeakMap<Client, SourceAccess>()
 
 /** Serves the threads' credential requests until the client is closed. */
 export function shareAccess(client: Client): SourceAccess {
-  const access = shared.get(client) ?? openAccess(client)
-  shared.set(client, access)
+  const access = accessByClient.get(client) ?? openAccess(client)
+  accessByClient.set(client, access)
   return access
 }
 

@@ -52,7 +52,7 @@ function begun(files: FakeFiles): { folder: OutputDirectory; header: Parameters<
     resolved: null,
     startedAtMs: 4,
   }
-  assert.equal(folder.find(false), null)
+  assert.equal(folder.openExisting(false), null)
   folder.begin(header)
   return { folder, header }
 }
@@ -62,7 +62,7 @@ test('appended entries survive a power loss', () => {
   const { folder, header } = begun(files)
   folder.append(entry(1))
   files.losePower()
-  const found = new OutputDirectory(files, 'out', processes(2)).find(true)
+  const found = new OutputDirectory(files, 'out', processes(2)).openExisting(true)
   assert.deepEqual(JSON.parse(JSON.stringify(found?.entries)), [entry(1)])
   assert.deepEqual(found?.header.manifest, header.manifest)
   const seen = readCheckpoint('out', files)
@@ -109,7 +109,7 @@ test('other corruption, and files that are not checkpoints, fail with CHECKPOINT
   ]
   for (const [content, message] of wrong) {
     files.put(PATH, content)
-    assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(true), {
+    assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(true), {
       code: 'CHECKPOINT_DAMAGED',
       message,
     })
@@ -120,7 +120,7 @@ test('a non-empty directory is not written to', () => {
   const files = new FakeFiles()
   files.put('out/notes.txt', 'mine')
   for (const resume of [false, true]) {
-    assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(resume), {
+    assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(resume), {
       code: 'OUTPUT_EXISTS',
       message: /out is not empty: it holds notes.txt/,
       hint: /empty or does not exist/,
@@ -128,32 +128,32 @@ test('a non-empty directory is not written to', () => {
   }
   const other = new FakeFiles()
   begun(other)
-  assert.throws(() => new OutputDirectory(other, 'out', processes(2)).find(false), {
+  assert.throws(() => new OutputDirectory(other, 'out', processes(2)).openExisting(false), {
     code: 'OUTPUT_EXISTS',
     hint: /resume it/,
   })
   const unfinished = new FakeFiles()
   unfinished.put(`out/${CHECKPOINT_FILE}.tmp`, '{"for')
-  assert.equal(new OutputDirectory(unfinished, 'out', processes(2)).find(true), null, 'killed before it began')
+  assert.equal(new OutputDirectory(unfinished, 'out', processes(2)).openExisting(true), null, 'killed before it began')
 })
 
 test('a file that the checkpoint lists must exist with its original size', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   folder.append({ ...entry(0), file: { path: 'topic=t/part=0/a.csv', bytes: 3, sha256: '' } })
-  assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(true), {
+  assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(true), {
     code: 'CHECKPOINT_DAMAGED',
     message: /a.csv: .* gone/,
   })
   files.put('out/topic=t/part=0/a.csv', 'four')
-  assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(true), {
+  assert.throws(() => new OutputDirectory(files, 'out', processes(2)).openExisting(true), {
     code: 'CHECKPOINT_DAMAGED',
     message: /4 bytes, 3/,
   })
   files.put('out/topic=t/part=0/a.csv', 'ok\n')
   files.put('out/topic=t/part=0/b.csv.tmp', 'half')
   const again = new OutputDirectory(files, 'out', processes(2))
-  assert.equal(again.find(true)?.entries.length, 1)
+  assert.equal(again.openExisting(true)?.entries.length, 1)
   again.clean(manifestOf('t'))
   again.complete(summaryOf([]))
   again.close()
@@ -211,14 +211,14 @@ test('a directory stays locked while the process that writes it is alive', () =>
   const files = new FakeFiles()
   const { folder } = begun(files)
   const other = new OutputDirectory(files, 'out', processes(2, [1]))
-  assert.throws(() => other.find(true), { code: 'OUTPUT_IN_USE', message: 'out is being written by process 1' })
+  assert.throws(() => other.openExisting(true), { code: 'OUTPUT_IN_USE', message: 'out is being written by process 1' })
   folder.close()
-  assert.equal(other.find(true)?.entries.length, 0)
+  assert.equal(other.openExisting(true)?.entries.length, 0)
   // Killed: its lock stays, and means nothing.
   assert.ok(files.exists('out/_lock'))
-  assert.equal(new OutputDirectory(files, 'out', processes(3, [])).find(true)?.entries.length, 0)
+  assert.equal(new OutputDirectory(files, 'out', processes(3, [])).openExisting(true)?.entries.length, 0)
   files.put('out/_lock', '{"pid":')
-  assert.equal(new OutputDirectory(files, 'out', processes(4, [3])).find(true)?.entries.length, 0)
+  assert.equal(new OutputDirectory(files, 'out', processes(4, [3])).openExisting(true)?.entries.length, 0)
 })
 
 test('a checkpoint with valid JSON of the wrong shape is reported as corrupt', () => {

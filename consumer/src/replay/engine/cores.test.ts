@@ -42,12 +42,12 @@ test('progress counts finished and current splits, with recent rates and the tim
   const splits = [splitOf('t', 0, 0, 100), splitOf('t', 1, 0, 300), splitOf('t', 2, 50, 150)]
   const counts = (recordCount: number) => ({ ...countsBy(() => 0), recordCount, readBytes: recordCount * 10 })
   const meter = new ProgressMeter(splits, 1_000)
-  meter.done(splits[0]!.id, counts(100))
-  assert.deepEqual(meter.at(1_000).share, 0.2)
-  assert.equal(meter.at(1_000).timeLeftMs, null)
-  meter.progress(splits[1]!.id, counts(100), 100)
-  meter.progress(splits[2]!.id, counts(50), 100)
-  const now = meter.at(2_000)
+  meter.recordDone(splits[0]!.id, counts(100))
+  assert.deepEqual(meter.snapshot(1_000).share, 0.2)
+  assert.equal(meter.snapshot(1_000).timeLeftMs, null)
+  meter.recordProgress(splits[1]!.id, counts(100), 100)
+  meter.recordProgress(splits[2]!.id, counts(50), 100)
+  const now = meter.snapshot(2_000)
   assert.deepEqual(
     [
       now.doneOffsetCount,
@@ -60,11 +60,11 @@ test('progress counts finished and current splits, with recent rates and the tim
     [250, 250, 150, 1_500, (250 / 150) * 1_000, 1],
   )
   assert.equal(now.active.length, 2)
-  meter.done(splits[1]!.id, counts(300))
-  meter.done(splits[2]!.id, counts(100))
-  const end = meter.at(3_000)
+  meter.recordDone(splits[1]!.id, counts(300))
+  meter.recordDone(splits[2]!.id, counts(100))
+  const end = meter.snapshot(3_000)
   assert.deepEqual([end.share, end.timeLeftMs, end.recordCount, end.doneSplitCount], [1, 0, 500, 3])
-  assert.equal(new ProgressMeter([], 0).at(0).share, 1)
+  assert.equal(new ProgressMeter([], 0).snapshot(0).share, 1)
 })
 
 test('chunks are delivered in split order, and each returns its credit once it is taken', async () => {
@@ -73,10 +73,10 @@ test('chunks are delivered in split order, and each returns its credit once it i
   const log: string[] = []
   const result = (index: number) => ({ splitId: splits[index]!.id }) as SplitResult
   const send = (index: number, text: string): void =>
-    chunks.chunk(splits[index]!.id, Buffer.from(text), () => log.push(`taken ${text}`))
+    chunks.addChunk(splits[index]!.id, Buffer.from(text), () => log.push(`taken ${text}`))
   send(2, 'e')
   send(1, 'c')
-  chunks.end(result(1))
+  chunks.endSplit(result(1))
   const delivered = chunks.deliver({
     take: async (_, bytes) => {
       await Promise.resolve()
@@ -84,11 +84,11 @@ test('chunks are delivered in split order, and each returns its credit once it i
     },
     finish: (split) => void log.push(`end ${split.partition}`),
   })
-  chunks.end(result(2))
+  chunks.endSplit(result(2))
   assert.deepEqual(log, [])
   send(0, 'a')
   send(0, 'b')
-  chunks.end(result(0))
+  chunks.endSplit(result(0))
   await delivered
   assert.deepEqual(log, ['a', 'taken a', 'b', 'taken b', 'end 0', 'c', 'taken c', 'end 1', 'e', 'taken e', 'end 0'])
 })

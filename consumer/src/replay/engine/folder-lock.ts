@@ -47,8 +47,8 @@ export function lockFolder(files: OutputFiles, directory: string, processes: Pro
   const path = `${directory}/${LOCK_FILE}`
   return withOutputErrors(path, () => {
     if (files.exists(path)) {
-      const owner = ownerIn(files.read(path))
-      if (owner !== null && processes.isAlive(owner)) throw inUse(directory, owner)
+      const owner = parseOwner(files.read(path))
+      if (owner !== null && processes.isAlive(owner)) throw outputInUseError(directory, owner)
       files.remove(path)
     }
     const fd = files.createNew(path)
@@ -64,7 +64,7 @@ export function lockFolder(files: OutputFiles, directory: string, processes: Pro
   })
 }
 
-function ownerIn(bytes: Buffer): LockOwner | null {
+function parseOwner(bytes: Buffer): LockOwner | null {
   try {
     const owner = JSON.parse(bytes.toString('utf8')) as LockOwner
     return Number.isSafeInteger(owner.pid) && owner.pid > 0 && typeof owner.host === 'string' ? owner : null
@@ -74,7 +74,7 @@ function ownerIn(bytes: Buffer): LockOwner | null {
   }
 }
 
-function inUse(directory: string, { pid, host }: LockOwner): StratalogError {
+function outputInUseError(directory: string, { pid, host }: LockOwner): StratalogError {
   return new StratalogError('OUTPUT_IN_USE', `${directory} is being written by process ${pid}`, {
     metadata: { path: directory, pid: String(pid), host },
   })

@@ -15,7 +15,7 @@ import { COUNT_NAMES, type SplitResult } from './thread-messages.ts'
 const FORMAT = 'stratalog-replay-checkpoint'
 const VERSION = 1
 
-/** The first line. Plain JSON. */
+/** The first line of the checkpoint file. All its values are plain JSON. */
 export interface JournalHeader {
   readonly manifest: ReplayManifest
   /** The requested settings, which a resumed run must repeat. */
@@ -123,7 +123,7 @@ function readJournal(
   while (start < bytes.length) {
     const newline = bytes.indexOf(0x0a, start)
     const end = newline === -1 ? bytes.length : newline
-    const line = newline === -1 ? undefined : parsed(bytes.toString('utf8', start, end))
+    const line = newline === -1 ? undefined : tryParseJson(bytes.toString('utf8', start, end))
     if (line === undefined) {
       const isLast = newline === -1 || newline === bytes.length - 1
       if (isLast && lines.length > 0) break
@@ -169,7 +169,7 @@ export function corruptCheckpoint(path: string, reason: string): StratalogError 
   return new StratalogError('CHECKPOINT_DAMAGED', `${path}: ${reason}`, { metadata: { path } })
 }
 
-function parsed(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {

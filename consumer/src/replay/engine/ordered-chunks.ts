@@ -1,7 +1,8 @@
 /**
  * Restores split order for the chunks of splits that are read in parallel.
  *
- * Memory: bounded by the workers' credit, which is returned when the consumer has taken a chunk.
+ * Memory is bounded by credit: a worker may send only a limited amount ahead, and regains a chunk's credit when the
+ * consumer has taken the chunk.
  */
 import type { ReplaySplit } from '../manifest.ts'
 import type { SplitResult } from './thread-messages.ts'
@@ -14,7 +15,7 @@ export interface ChunkConsumer {
 }
 
 type Item =
-  | { readonly kind: 'chunk'; readonly bytes: Buffer; readonly taken: () => void }
+  | { readonly kind: 'chunk'; readonly bytes: Buffer; readonly onTaken: () => void }
   | { readonly kind: 'end'; readonly result: SplitResult }
 
 export class OrderedChunks {
@@ -27,12 +28,12 @@ export class OrderedChunks {
     this.#queues = new Map(order.map(({ id }) => [id, []]))
   }
 
-  /** @param taken is called when the consumer has taken the chunk. */
-  chunk(splitId: string, bytes: Buffer, taken: () => void): void {
-    this.#push(splitId, { kind: 'chunk', bytes, taken })
+  /** @param onTaken called when the consumer has taken the chunk. */
+  addChunk(splitId: string, bytes: Buffer, onTaken: () => void): void {
+    this.#push(splitId, { kind: 'chunk', bytes, onTaken })
   }
 
-  end(result: SplitResult): void {
+  endSplit(result: SplitResult): void {
     this.#push(result.splitId, { kind: 'end', result })
   }
 
@@ -45,7 +46,7 @@ export class OrderedChunks {
           break
         }
         await consumer.take(split, item.bytes)
-        item.taken()
+        item.onTaken()
       }
     }
   }

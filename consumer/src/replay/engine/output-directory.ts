@@ -34,12 +34,13 @@ export class OutputDirectory {
   }
 
   /**
+   * Inspects the directory. To resume a replay, locks the directory and loads the checkpoint.
    * @returns the replay to resume, or null if the directory is empty.
    *
    * Errors: OUTPUT_EXISTS unless the directory is empty or, with `resume`, holds a checkpoint; OUTPUT_IN_USE;
    * CHECKPOINT_DAMAGED.
    */
-  find(resume: boolean): LoadedJournal | null {
+  openExisting(resume: boolean): LoadedJournal | null {
     const { path } = this
     const names = withOutputErrors(this.path, () =>
       this.#files.exists(path) ? this.#files.list(path).map(({ name }) => name) : [],
@@ -144,13 +145,13 @@ export function checkSameReplay(
     )
   }
   const previous = found.asked as Readonly<Record<string, unknown>>
-  const now = JSON.parse(JSON.stringify(requested)) as Readonly<Record<string, unknown>>
-  for (const name of new Set([...Object.keys(previous), ...Object.keys(now)])) {
-    if (isDeepStrictEqual(previous[name], now[name])) continue
+  const current = JSON.parse(JSON.stringify(requested)) as Readonly<Record<string, unknown>>
+  for (const name of new Set([...Object.keys(previous), ...Object.keys(current)])) {
+    if (isDeepStrictEqual(previous[name], current[name])) continue
     // Accept an empty `request`. The plan is the same, so the same records are read regardless of the original request.
-    if (name === 'request' && isDeepStrictEqual(now[name], {})) continue
+    if (name === 'request' && isDeepStrictEqual(current[name], {})) continue
     throw mismatch(
-      `${name} was ${JSON.stringify(previous[name]) ?? 'not given'}, and is ${JSON.stringify(now[name]) ?? 'not given'}`,
+      `${name} was ${JSON.stringify(previous[name]) ?? 'not given'}, and is ${JSON.stringify(current[name]) ?? 'not given'}`,
     )
   }
 }

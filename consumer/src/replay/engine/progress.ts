@@ -1,6 +1,6 @@
 /**
- * The progress of a replay: totals over finished and current splits, the recent rate, and the estimated time left. Time
- * is a parameter.
+ * The progress of a replay: totals over finished and current splits, the recent rate, and the estimated time left. The
+ * caller passes in the current time.
  */
 import type { ReplaySplit } from '../manifest.ts'
 import { countsBy, type SplitCounts } from './thread-messages.ts'
@@ -19,7 +19,7 @@ export interface ReplayProgress extends SplitCounts {
   /** null until a rate is known. */
   readonly timeLeftMs: number | null
   readonly elapsedMs: number
-  /** The splits being read, and how far each is. */
+  /** The splits being read, with the offset that each has reached. */
   readonly active: readonly { readonly splitId: string; readonly position: number }[]
 }
 
@@ -37,7 +37,7 @@ export class ProgressMeter {
   readonly #plannedOffsetCount: number
   readonly #active = new Map<string, { counts: SplitCounts; position: number }>()
   readonly #samples: Sample[] = []
-  #done: SplitCounts = countsBy(() => 0)
+  #doneCounts: SplitCounts = countsBy(() => 0)
   #doneOffsetCount = 0
   #doneSplitCount = 0
 
@@ -47,28 +47,28 @@ export class ProgressMeter {
     this.#plannedOffsetCount = splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
   }
 
-  progress(splitId: string, counts: SplitCounts, position: number): void {
+  recordProgress(splitId: string, counts: SplitCounts, position: number): void {
     this.#active.set(splitId, { counts, position })
   }
 
   /** Records a finished split, of this run or an earlier one. */
-  done(splitId: string, counts: SplitCounts): void {
+  recordDone(splitId: string, counts: SplitCounts): void {
     const split = this.#splits.get(splitId)
     this.#active.delete(splitId)
-    this.#done = addCounts(this.#done, counts)
+    this.#doneCounts = addCounts(this.#doneCounts, counts)
     this.#doneOffsetCount += split === undefined ? 0 : split.endOffset - split.startOffset
     this.#doneSplitCount++
   }
 
-  at(nowMs: number): ReplayProgress {
-    let counts = this.#done
+  snapshot(nowMs: number): ReplayProgress {
+    let counts = this.#doneCounts
     let doneOffsetCount = this.#doneOffsetCount
     for (const [splitId, { counts: each, position }] of this.#active) {
       counts = addCounts(counts, each)
       doneOffsetCount += position - (this.#splits.get(splitId)?.startOffset ?? position)
     }
     const rates = this.#rates({ atMs: nowMs, offsetCount: doneOffsetCount, counts })
-    const leftCount = this.#plannedOffsetCount - doneOffsetCount
+    const remainingOffsetCount = this.#plannedOffsetCount - doneOffsetCount
     return {
       ...counts,
       plannedOffsetCount: this.#plannedOffsetCount,
@@ -78,7 +78,8 @@ export class ProgressMeter {
       share: this.#plannedOffsetCount === 0 ? 1 : doneOffsetCount / this.#plannedOffsetCount,
       recordsPerSecond: rates.records,
       bytesPerSecond: rates.bytes,
-      timeLeftMs: leftCount === 0 ? 0 : rates.offsets > 0 ? (leftCount / rates.offsets) * 1000 : null,
+      timeLeftMs:
+        remainingOffsetCount === 0 ? 0 : rates.offsets > 0 ? (remainingOffsetCount / rates.offsets) * 1000 : null,
       elapsedMs: nowMs - this.#startedAtMs,
       active: [...this.#active].map(([splitId, { position }]) => ({ splitId, position })),
     }

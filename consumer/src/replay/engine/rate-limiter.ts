@@ -26,7 +26,7 @@ export class RateLimiter {
   readonly #nextNs: BigInt64Array
   readonly #nowNs: () => bigint
 
-  /** @param nowNs monotonic, the same in all threads of the process. */
+  /** @param nowNs a monotonic clock that is the same in all threads of the process. */
   constructor(limit: RateLimit, nowNs: () => bigint = process.hrtime.bigint) {
     this.#bytesPerSecond = limit.bytesPerSecond
     this.#nextNs = new BigInt64Array(limit.shared)
@@ -49,7 +49,7 @@ export class RateLimiter {
     }
   }
 
-  /** Like `take`, and waits. Errors: CANCELLED. */
+  /** Counts bytes that were read, and waits as long as the limit requires. Errors: CANCELLED. */
   async pace(bytes: number, signal: AbortSignal): Promise<void> {
     const waitMs = this.take(bytes)
     if (waitMs >= SHORTEST_WAIT_MS) await delay(waitMs, signal)

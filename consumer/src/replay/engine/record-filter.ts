@@ -6,10 +6,10 @@ import { isUtf8 } from 'node:buffer'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ReplayFilter } from '../read-options.ts'
-import { keptNumber, parseVerbatim, SUPPORTS_RAW_JSON } from '../sinks/exact-json.ts'
+import { parseVerbatim, rawNumberText, SUPPORTS_RAW_JSON } from '../sinks/exact-json.ts'
 import { fieldAt } from '../sinks/field-path.ts'
 
-/** `~` is a regular expression that matches somewhere in the text. */
+/** The operator of a condition. With `~`, the operand is a regular expression that may match anywhere in the text. */
 export type Comparison = '=' | '!=' | '<' | '<=' | '>' | '>=' | '~'
 
 /** A condition on a field of a JSON value. */
@@ -44,7 +44,7 @@ export interface RecordFilter {
   readonly where?: readonly WhereCondition[] | undefined
 }
 
-const FILTER_NAMES: OptionNames<RecordFilter> = {
+const FILTER_OPTION_NAMES: OptionNames<RecordFilter> = {
   fromTimestampMs: true,
   toTimestampMs: true,
   keys: 'list',
@@ -52,10 +52,10 @@ const FILTER_NAMES: OptionNames<RecordFilter> = {
   headers: 'list',
   where: 'list',
 }
-const HEADER_NAMES: OptionNames<HeaderCondition> = { name: true, value: true }
-const WHERE_NAMES: OptionNames<WhereCondition> = { path: 'list', comparison: true, operand: true }
+const HEADER_OPTION_NAMES: OptionNames<HeaderCondition> = { name: true, value: true }
+const WHERE_OPTION_NAMES: OptionNames<WhereCondition> = { path: 'list', comparison: true, operand: true }
 
-const WHERE = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
+const WHERE_SYNTAX = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
 
 /**
  * Parses a condition of the form `FIELD=VALUE`. The operator may also be `!=`, `<`, `<=`, `>`, `>=`, or `~` for a
@@ -65,7 +65,7 @@ const WHERE = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
  * Errors: INVALID_REQUEST.
  */
 export function parseWhere(text: string): WhereCondition {
-  const [, path = '', comparison = '', value = ''] = WHERE.exec(text) ?? []
+  const [, path = '', comparison = '', value = ''] = WHERE_SYNTAX.exec(text) ?? []
   if (path === '' || path.split('.').includes('')) {
     throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(text)} is not a valid condition`, {
       hint: 'Write FIELD=VALUE, such as origin=SEA, delay>=60 or address.city~^San.',
@@ -107,16 +107,16 @@ export function toReplayFilter(
 type Test = (record: LogRecord) => boolean
 
 function checkFilter(filter: RecordFilter): void {
-  checkOptions('filter of replay', filter, FILTER_NAMES)
+  checkOptions('filter of replay', filter, FILTER_OPTION_NAMES)
   for (const name of ['keys', 'headers', 'where'] as const) {
     if (filter[name] === undefined || Array.isArray(filter[name])) continue
     throw new StratalogError('INVALID_REQUEST', `filter.${name} is ${JSON.stringify(filter[name])}; it must be a list`)
   }
-  for (const condition of filter.headers ?? []) checkOptions('a header of the filter', condition, HEADER_NAMES)
+  for (const condition of filter.headers ?? []) checkOptions('a header of the filter', condition, HEADER_OPTION_NAMES)
   for (const condition of filter.where ?? []) {
-    checkOptions('a condition of the filter', condition, WHERE_NAMES)
+    checkOptions('a condition of the filter', condition, WHERE_OPTION_NAMES)
     const { path, comparison } = condition
-    if (Array.isArray(path) && (comparison === '~' || Object.hasOwn(TESTS, comparison))) continue
+    if (Array.isArray(path) && (comparison === '~' || Object.hasOwn(ORDER_TESTS, comparison))) continue
     throw new StratalogError('INVALID_REQUEST', `${JSON.stringify(condition)} is not a valid condition`, {
       hint: "Create it from a string with parseWhere, such as parseWhere('delay>=60').",
     })
@@ -191,7 +191,7 @@ function comparer(comparison: Comparison, operand: WhereCondition['operand']): (
     })
   }
   const wanted = typeof operand === 'object' && operand !== null ? BigInt(operand.integer) : operand
-  const test = TESTS[comparison]
+  const test = ORDER_TESTS[comparison]
   if (typeof wanted === 'number' || typeof wanted === 'bigint') {
     return (value) => {
       const number = numberOf(value)
@@ -209,12 +209,12 @@ function comparer(comparison: Comparison, operand: WhereCondition['operand']): (
 /** A number in a form that compares exactly: a bigint for integers beyond 2^53. */
 function numberOf(value: unknown): number | bigint | null {
   if (typeof value === 'number') return value
-  const text = keptNumber(value)
+  const text = rawNumberText(value)
   if (text === null) return null
   return /^-?\d+$/.test(text) ? BigInt(text) : Number(text)
 }
 
-const TESTS: Readonly<Record<Exclude<Comparison, '~'>, (order: -1 | 0 | 1) => boolean>> = {
+const ORDER_TESTS: Readonly<Record<Exclude<Comparison, '~'>, (order: -1 | 0 | 1) => boolean>> = {
   '=': (order) => order === 0,
   '!=': (order) => order !== 0,
   '<': (order) => order < 0,

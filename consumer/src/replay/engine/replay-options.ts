@@ -14,6 +14,7 @@ import { type RecordFilter, toReplayFilter } from './record-filter.ts'
 export interface ReplayOptions {
   /** The source to read; `replay` does not close it. Worker threads open their own source from its `spec`. */
   readonly source: ReplaySource
+  /** The plan to run, as returned by `planReplay`. Cannot be combined with `plan`. */
   readonly manifest?: ReplayManifest | undefined
   /**
    * The options for planning, if there is no manifest yet. With `resume`, the plan in the checkpoint is used instead.
@@ -55,7 +56,7 @@ export interface ReplayOptions {
   readonly onGap?: ((gap: ReplayGap) => void) | undefined
 }
 
-const OPTIONS: OptionNames<ReplayOptions> = {
+const REPLAY_OPTION_NAMES: OptionNames<ReplayOptions> = {
   source: true,
   manifest: true,
   plan: true,
@@ -74,7 +75,7 @@ const OPTIONS: OptionNames<ReplayOptions> = {
   progressIntervalMs: true,
   onGap: true,
 }
-const FORM: OptionNames<FormOptions> = {
+const FORM_OPTION_NAMES: OptionNames<FormOptions> = {
   format: true,
   compression: true,
   columns: true,
@@ -82,9 +83,9 @@ const FORM: OptionNames<FormOptions> = {
   place: true,
   spreadsheet: true,
 }
-const FILE_SINK: OptionNames<FileSink> = { ...FORM, kind: true, dir: true }
-const TEXT_SINK: OptionNames<TextSink> = { ...FORM, kind: true, write: true }
-const MODULE_SINK: OptionNames<ModuleSink> = { kind: true, url: true, options: true }
+const FILE_SINK_OPTION_NAMES: OptionNames<FileSink> = { ...FORM_OPTION_NAMES, kind: true, dir: true }
+const TEXT_SINK_OPTION_NAMES: OptionNames<TextSink> = { ...FORM_OPTION_NAMES, kind: true, write: true }
+const MODULE_SINK_OPTION_NAMES: OptionNames<ModuleSink> = { kind: true, url: true, options: true }
 
 export interface ResolvedReplayOptions {
   readonly parallelism: number
@@ -101,9 +102,9 @@ const BYTES_PER_SECOND: NumberRange = { default: 1, min: 1, max: Number.MAX_SAFE
 
 /** Errors: INVALID_CONFIG naming the option, its value and what is allowed; INVALID_REQUEST for a wrong filter. */
 export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOptions {
-  checkOptions('replay', options, OPTIONS)
+  checkOptions('replay', options, REPLAY_OPTION_NAMES)
   checkSink(options.sink)
-  // Reports a wrong filter before anything is written.
+  // Compile the filter only to validate it, so that an invalid one is reported before anything is written.
   toReplayFilter(options.filter)
   const { manifest, plan, resume, bytesPerSecondMax } = options
   if (manifest === undefined && plan === undefined && resume !== true) {
@@ -111,9 +112,13 @@ export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOpti
   }
   if (manifest !== undefined && plan !== undefined)
     throw invalidOption('plan', plan, 'left out where a manifest is given')
-  const threads: NumberRange = { default: Math.min(availableParallelism(), DEFAULT_PARALLELISM_MAX), min: 1, max: 64 }
+  const parallelismRange: NumberRange = {
+    default: Math.min(availableParallelism(), DEFAULT_PARALLELISM_MAX),
+    min: 1,
+    max: 64,
+  }
   return {
-    parallelism: checkedInteger('parallelism', options.parallelism, threads),
+    parallelism: checkedInteger('parallelism', options.parallelism, parallelismRange),
     skipCorrupt: options.skipCorrupt === true,
     onDeleted: checkedChoice('onDeleted', options.onDeleted, ['fail', 'skip'] as const, 'fail'),
     prefetchBytes: checkedInteger('prefetchBytes', options.prefetchBytes, PREFETCH_BYTES),
@@ -124,9 +129,9 @@ export function resolveReplayOptions(options: ReplayOptions): ResolvedReplayOpti
 }
 
 function checkSink(sink: ReplaySink): void {
-  if (sink?.kind === 'files') checkOptions('a sink of files', sink, FILE_SINK)
-  else if (sink?.kind === 'text') checkOptions('a sink of text', sink, TEXT_SINK)
-  else if (sink?.kind === 'module') checkOptions('a sink of a module', sink, MODULE_SINK)
+  if (sink?.kind === 'files') checkOptions('a sink of files', sink, FILE_SINK_OPTION_NAMES)
+  else if (sink?.kind === 'text') checkOptions('a sink of text', sink, TEXT_SINK_OPTION_NAMES)
+  else if (sink?.kind === 'module') checkOptions('a sink of a module', sink, MODULE_SINK_OPTION_NAMES)
   // A `records` sink is an application object that may have other members, so its names are not checked.
   else if (sink?.kind !== 'records') {
     throw invalidOption('sink', sink, "an object whose kind is 'files', 'text', 'records' or 'module'")

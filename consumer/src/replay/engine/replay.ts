@@ -10,7 +10,7 @@ import { onAbort, throwIfAborted } from '@stratalog/client'
 import { InvariantError, StratalogError } from '@stratalog/proto'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import { planReplay } from '../plan.ts'
-import { type FileForm, unsupported } from '../sinks/file-format.ts'
+import { type FileForm, unsupportedFormat } from '../sinks/file-format.ts'
 import { NODE_OUTPUT_FILES } from '../sinks/output-files.ts'
 import { unpackRecords } from '../sinks/packed-records.ts'
 import type { FormOptions, ReplaySink } from '../sinks/sink.ts'
@@ -31,8 +31,8 @@ import { WorkerPool } from './worker-pool.ts'
  * Resolves when all planned records are in the sink and durable.
  *
  * Errors: INVALID_CONFIG; OUTPUT_EXISTS, CHECKPOINT_MISMATCH and CHECKPOINT_DAMAGED before anything is read;
- * OUTPUT_FAILED, for example on a full disk; CANCELLED; those of `readSplit` and of the sink. After any of them the
- * replay can be resumed.
+ * OUTPUT_FAILED, for example on a full disk; CANCELLED; any error of `readSplit` or of the sink. After any of these
+ * errors, the replay can be resumed.
  */
 export async function replay(options: ReplayOptions): Promise<ReplaySummary> {
   const resolved = resolveReplayOptions(options)
@@ -52,6 +52,7 @@ class ReplayRun {
   readonly #startedAtMs = Date.now()
   readonly #runStartMs = performance.now()
   readonly #results = new Map<string, SplitResult>()
+  /** The output's format, compression and schema; null for sinks that do not encode records. */
   #form: FileForm | null = null
 
   constructor(options: ReplayOptions, resolved: ResolvedReplayOptions) {
@@ -64,21 +65,21 @@ class ReplayRun {
 
   async run(): Promise<ReplaySummary> {
     const { sink, onProgress, resume } = this.#options
-    const found = this.#directory?.find(resume === true) ?? null
-    const manifest = await this.#findManifest(found)
-    await this.#prepare(manifest, found)
+    const checkpoint = this.#directory?.openExisting(resume === true) ?? null
+    const manifest = await this.#findManifest(checkpoint)
+    await this.#prepare(manifest, checkpoint)
     const meter = new ProgressMeter(manifest.splits, performance.now())
-    for (const entry of found?.entries ?? []) {
+    for (const entry of checkpoint?.entries ?? []) {
       this.#results.set(entry.splitId, entry)
-      meter.done(entry.splitId, entry)
+      meter.recordDone(entry.splitId, entry)
     }
     const resumedSplitCount = this.#results.size
     if (sink.kind === 'records') {
-      const doneSplits = (found?.entries ?? []).map(({ splitId, sinkState }) => ({ splitId, sinkState }))
-      await sink.open?.({ manifest, isResumed: found !== null, doneSplits })
+      const doneSplits = (checkpoint?.entries ?? []).map(({ splitId, sinkState }) => ({ splitId, sinkState }))
+      await sink.open?.({ manifest, isResumed: checkpoint !== null, doneSplits })
     }
     const remaining = orderSplits(manifest.splits).filter(({ id }) => !this.#results.has(id))
-    const reportProgress = (): void => onProgress?.(meter.at(performance.now()))
+    const reportProgress = (): void => onProgress?.(meter.snapshot(performance.now()))
     const timer = setInterval(reportProgress, this.#resolved.progressIntervalMs)
     try {
       await this.#read(remaining, resumedSplitCount > 0, meter)
@@ -91,7 +92,7 @@ class ReplayRun {
       form: this.#form,
       results: [...this.#results.values()],
       resumedSplitCount,
-      startedAtMs: found?.header.startedAtMs ?? this.#startedAtMs,
+      startedAtMs: checkpoint?.header.startedAtMs ?? this.#startedAtMs,
       finishedAtMs: Date.now(),
       durationMs: Math.round(performance.now() - this.#runStartMs),
     })
@@ -105,10 +106,10 @@ class ReplayRun {
     if (sink.kind === 'records') await sink.close?.()
   }
 
-  async #findManifest(found: LoadedJournal | null): Promise<ReplayManifest> {
+  async #findManifest(checkpoint: LoadedJournal | null): Promise<ReplayManifest> {
     const { manifest, plan, source, signal } = this.#options
     if (manifest !== undefined) return manifest
-    if (found !== null) return found.header.manifest
+    if (checkpoint !== null) return checkpoint.header.manifest
     if (plan !== undefined) {
       const { skipCorrupt } = this.#resolved
       return await planReplay(source, { skipCorrupt, ...plan, signal: plan.signal ?? signal })
@@ -120,14 +121,14 @@ class ReplayRun {
   }
 
   /** Checks or creates the checkpoint, and determines the output's format, compression and schema. */
-  async #prepare(manifest: ReplayManifest, found: LoadedJournal | null): Promise<void> {
+  async #prepare(manifest: ReplayManifest, checkpoint: LoadedJournal | null): Promise<void> {
     const { sink, source, filter, signal } = this.#options
     const { skipCorrupt, onDeleted } = this.#resolved
     const asked = this.#requestedSettings()
-    if (found !== null) {
-      checkSameReplay(this.#directory?.path ?? '', found.header, manifest, asked)
+    if (checkpoint !== null) {
+      checkSameReplay(this.#directory?.path ?? '', checkpoint.header, manifest, asked)
       this.#directory?.clean(manifest)
-      this.#form = found.header.resolved as FileForm | null
+      this.#form = checkpoint.header.resolved as FileForm | null
       return
     }
     if (sink.kind === 'files' || sink.kind === 'text') {
@@ -149,7 +150,7 @@ class ReplayRun {
     }
   }
 
-  async #read(splits: readonly ReplaySplit[], isContinued: boolean, meter: ProgressMeter): Promise<void> {
+  async #read(splits: readonly ReplaySplit[], isResumed: boolean, meter: ProgressMeter): Promise<void> {
     const { source, sink, filter, signal } = this.#options
     const { parallelism, skipCorrupt, onDeleted, prefetchBytes, bytesPerSecondMax } = this.#resolved
     const rateLimit = bytesPerSecondMax === null ? null : createRateLimit(bytesPerSecondMax)
@@ -157,11 +158,12 @@ class ReplayRun {
     const setup = { source: source.spec, access: source.access?.(), output: this.#workerOutput(), ...reading }
     const chunks = new OrderedChunks(splits)
     const isStream = sink.kind === 'text' || sink.kind === 'records'
-    const finish = (result: SplitResult, sinkState?: unknown): void => this.#done(result, sinkState, meter)
-    const pool = new WorkerPool(setup, splits, parallelism, !isContinued, {
-      progress: (splitId, counts, position) => meter.progress(splitId, counts, position),
-      chunk: (splitId, bytes, taken) => chunks.chunk(splitId, bytes, taken),
-      done: (result) => (isStream ? chunks.end(result) : finish(result)),
+    const finish = (result: SplitResult, sinkState?: unknown): void =>
+      this.#recordFinishedSplit(result, sinkState, meter)
+    const pool = new WorkerPool(setup, splits, parallelism, !isResumed, {
+      progress: (splitId, counts, position) => meter.recordProgress(splitId, counts, position),
+      chunk: (splitId, bytes, taken) => chunks.addChunk(splitId, bytes, taken),
+      done: (result) => (isStream ? chunks.endSplit(result) : finish(result)),
     })
     const stopListening = onAbort(signal, (error) => pool.fail(error))
     try {
@@ -176,11 +178,11 @@ class ReplayRun {
     }
   }
 
-  #done(result: SplitResult, sinkState: unknown, meter: ProgressMeter): void {
+  #recordFinishedSplit(result: SplitResult, sinkState: unknown, meter: ProgressMeter): void {
     const entry: JournalEntry = sinkState === undefined ? result : { ...result, sinkState }
     this.#directory?.append(entry)
     this.#results.set(result.splitId, result)
-    meter.done(result.splitId, result)
+    meter.recordDone(result.splitId, result)
     for (const gap of result.gaps) this.#options.onGap?.(gap)
   }
 
@@ -224,9 +226,9 @@ function requestedForm({
 
 function checkIsText({ format, compression }: FileForm): void {
   if (format !== 'ndjson' && format !== 'csv') {
-    throw unsupported(`${format} needs files: a stream can be ndjson or csv`, 'Specify an output directory.')
+    throw unsupportedFormat(`${format} needs files: a stream can be ndjson or csv`, 'Specify an output directory.')
   }
   if (compression === 'none') return
   const hint = `Specify an output directory, or compress the stream afterwards, for example with ${compression}.`
-  throw unsupported('a stream is not compressed here', hint)
+  throw unsupportedFormat('a stream is not compressed here', hint)
 }

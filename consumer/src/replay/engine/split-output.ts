@@ -19,12 +19,15 @@ import { StreamCompressor } from '../sinks/stream-compressor.ts'
 
 export interface FinishedOutput {
   readonly file: WrittenFile | null
+  /** The reject file, with the records that did not fully fit the columns; null if there is none. */
   readonly rejects: WrittenFile | null
+  /** Values that are not stored in their expected column or form. */
   readonly misfits: readonly Misfit[]
+  /** Chosen fields that none of the split's records has. */
   readonly absentFields?: readonly string[] | undefined
 }
 
-/** Exactly one of `finish` and `discard` is called. */
+/** The destination for the records of one split. Exactly one of `finish` and `discard` is called. */
 export interface SplitOutput {
   /** Number of records in the output; null if the output does not count them, so that the reader's count is used. */
   readonly recordCount: number | null
@@ -33,7 +36,7 @@ export interface SplitOutput {
   /** Takes the records of a batch. If it returns a promise, the next batch must wait for it. Errors: OUTPUT_FAILED. */
   take(batch: ReplayBatch): Promise<void> | null
   finish(): Promise<FinishedOutput>
-  /** Removes everything. Does not throw. */
+  /** Removes everything that was written for the split. Does not throw. */
   discard(): void
 }
 
@@ -45,7 +48,7 @@ export class FileOutput implements SplitOutput {
   readonly #encoder: RecordEncoder
   recordCount = 0
   rejectedCount = 0
-  readonly #visit = (record: LogRecord): void => {
+  readonly #writeRecord = (record: LogRecord): void => {
     const rejectReason = this.#encoder.append(record)
     this.recordCount++
     if (rejectReason === null) return
@@ -62,7 +65,7 @@ export class FileOutput implements SplitOutput {
   }
 
   take(batch: ReplayBatch): Promise<void> | null {
-    batch.forEach(this.#visit)
+    batch.forEach(this.#writeRecord)
     return this.#compressor === null ? null : this.#compressor.waitForCapacity()
   }
 
@@ -96,9 +99,9 @@ export class ChunkOutput implements SplitOutput {
   readonly #split: ReplaySplit
   recordCount = 0
   readonly rejectedCount = 0
-  readonly #visit = (record: LogRecord): void => {
+  readonly #writeRecord = (record: LogRecord): void => {
     const rejectReason = this.#encoder.append(record)
-    if (rejectReason !== null) throw doesNotFit(this.#split, record, rejectReason)
+    if (rejectReason !== null) throw misfitError(this.#split, record, rejectReason)
     this.recordCount++
   }
 
@@ -110,7 +113,7 @@ export class ChunkOutput implements SplitOutput {
   }
 
   take(batch: ReplayBatch): Promise<void> | null {
-    batch.forEach(this.#visit)
+    batch.forEach(this.#writeRecord)
     return this.#credit.waitForCapacity()
   }
 
@@ -147,12 +150,12 @@ export function moduleOutput(handler: SplitHandler): SplitOutput {
   }
 }
 
-/** Limits the bytes of chunks that were sent and not taken yet. */
+/** Limits the bytes of chunks that were sent to the main thread and that it has not taken yet. */
 export class ChunkCredit implements ByteTarget {
   readonly #bytesMax: number
   readonly #send: (bytes: Uint8Array<ArrayBuffer>) => void
   #outstandingBytes = 0
-  #isReleased = false
+  #isUnlimited = false
   #waiter: (() => void) | null = null
 
   constructor(bytesMax: number, send: (bytes: Uint8Array<ArrayBuffer>) => void) {
@@ -168,7 +171,7 @@ export class ChunkCredit implements ByteTarget {
 
   /** Returns null if more can be sent, or else a promise that resolves when the main thread has taken enough. */
   waitForCapacity(): Promise<void> | null {
-    if (this.#outstandingBytes <= this.#bytesMax || this.#isReleased) return null
+    if (this.#outstandingBytes <= this.#bytesMax || this.#isUnlimited) return null
     invariant(this.#waiter === null, 'only one split at a time waits for credit')
     return new Promise((resolve) => {
       this.#waiter = resolve
@@ -176,8 +179,8 @@ export class ChunkCredit implements ByteTarget {
   }
 
   /** Lifts the limit, so that a waiting split can end after the main thread has stopped taking chunks. */
-  release(): void {
-    this.#isReleased = true
+  liftLimit(): void {
+    this.#isUnlimited = true
     this.#waiter?.()
     this.#waiter = null
   }
@@ -191,7 +194,7 @@ export class ChunkCredit implements ByteTarget {
   }
 }
 
-function doesNotFit(split: ReplaySplit, { offset }: LogRecord, reason: string): StratalogError {
+function misfitError(split: ReplaySplit, { offset }: LogRecord, reason: string): StratalogError {
   return partitionError(
     'SERIALIZATION_FAILED',
     split,

@@ -41,10 +41,10 @@ export function startSplitThread(
  * `import.meta.url`.
  */
 function workerEntry(): URL | null {
-  const here: string | undefined = import.meta.url
-  if (here === undefined || !here.startsWith('file:')) return null
-  const extension = new URL(here).pathname.slice(-3)
-  const entry = new URL(`./worker-main${extension}`, here)
+  const moduleUrl: string | undefined = import.meta.url
+  if (moduleUrl === undefined || !moduleUrl.startsWith('file:')) return null
+  const extension = new URL(moduleUrl).pathname.slice(-3)
+  const entry = new URL(`./worker-main${extension}`, moduleUrl)
   return existsSync(entry) ? entry : null
 }
 

@@ -73,13 +73,13 @@ test('a split without matching records leaves no file', async () => {
 
 test('a full disk fails the split and leaves no output, and the worker continues', async () => {
   const { worker, messages, files } = await opened(setup({ kind: 'files', directory: 'out', form: CSV }))
-  files.roomBytes = 3
+  files.freeBytes = 3
   await worker.run(splitOf('t', 0, 0, 5), true)
   const last = messages.at(-1)
   assert.ok(last?.type === 'failed')
   assert.equal(last.error.code, 'OUTPUT_FAILED')
   assert.deepEqual(files.paths, [])
-  files.roomBytes = Number.POSITIVE_INFINITY
+  files.freeBytes = Number.POSITIVE_INFINITY
   await worker.run(splitOf('t', 0, 0, 5), true)
   assert.equal(doneOf(messages).recordCount, 5)
 })

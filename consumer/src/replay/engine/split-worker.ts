@@ -48,7 +48,7 @@ function openSource({ source, access }: WorkerSetup): ReplaySource {
   return openReplaySource(source, access === undefined ? {} : clientOptionsFrom(access))
 }
 
-type OutputOfSplit = (split: ReplaySplit, withHeader: boolean) => SplitOutput | Promise<SplitOutput>
+type OutputFactory = (split: ReplaySplit, withHeader: boolean) => SplitOutput | Promise<SplitOutput>
 
 /** Opens a worker and sends `ready`. If that fails, sends `failed` and returns null. */
 export async function startSplitWorker(
@@ -74,7 +74,7 @@ export class SplitWorker {
   readonly #limiter: RateLimiter | null
   readonly #credit: ChunkCredit
   readonly #stopping = new AbortController()
-  #outputOf: OutputOfSplit = () => {
+  #openOutput: OutputFactory = () => {
     throw new Error('the worker is not open')
   }
   #running: Promise<void> | null = null
@@ -91,7 +91,7 @@ export class SplitWorker {
     )
   }
 
-  /** Errors: UNSUPPORTED_FORMAT, INVALID_REQUEST. */
+  /** Creates a worker and prepares its output. Errors: UNSUPPORTED_FORMAT, INVALID_REQUEST. */
   static async open(
     setup: WorkerSetup,
     send: (message: FromWorker) => void,
@@ -99,7 +99,7 @@ export class SplitWorker {
     files: OutputFiles = NODE_OUTPUT_FILES,
   ): Promise<SplitWorker> {
     const worker = new SplitWorker(setup, source, send)
-    worker.#outputOf = await worker.#prepareOutput(files)
+    worker.#openOutput = await worker.#prepareOutput(files)
     return worker
   }
 
@@ -120,21 +120,21 @@ export class SplitWorker {
   async stop(): Promise<void> {
     this.#stopping.abort(new StratalogError('CANCELLED', 'the replay was stopped'))
     // The main thread takes no more chunks, so unblock a split that is waiting for credit.
-    this.#credit.release()
+    this.#credit.liftLimit()
     await this.#running
     await this.#source[Symbol.asyncDispose]()
   }
 
   async #run(split: ReplaySplit, withHeader: boolean): Promise<void> {
     this.#splitId = split.id
-    let last: FromWorker
+    let finalMessage: FromWorker
     try {
-      last = { type: 'done', result: await this.#readInto(await this.#outputOf(split, withHeader), split) }
+      finalMessage = { type: 'done', result: await this.#readInto(await this.#openOutput(split, withHeader), split) }
     } catch (error) {
-      last = { type: 'failed', splitId: split.id, error: toPlainError(error) }
+      finalMessage = { type: 'failed', splitId: split.id, error: toPlainError(error) }
     }
     this.#running = null
-    this.#send(last)
+    this.#send(finalMessage)
   }
 
   async #readInto(output: SplitOutput, split: ReplaySplit): Promise<SplitResult> {
@@ -156,7 +156,7 @@ export class SplitWorker {
     const onGap = (gap: ReplayGap): number => gaps.push(gap)
     const options = { filter: this.#filter, skipCorrupt, onDeleted, prefetchBytes, signal, onGap }
     const reader = readSplit(this.#source, split, options)
-    const report = (position: number): SplitCounts => {
+    const reportProgress = (position: number): SplitCounts => {
       const { filteredCount, missingCount, bytes: readBytes, recordCount } = reader.stats
       const { rejectedCount } = output
       const counts = {
@@ -180,11 +180,11 @@ export class SplitWorker {
       if (this.#limiter !== null) await this.#limiter.pace(batch.sizeBytes, signal)
       throwIfAborted(signal)
       if (performance.now() - reportedAtMs < PROGRESS_INTERVAL_MS) continue
-      report(reader.stats.position)
+      reportProgress(reader.stats.position)
       reportedAtMs = performance.now()
     }
     throwIfAborted(signal)
-    const counts = report(split.endOffset)
+    const counts = reportProgress(split.endOffset)
     const accounted = counts.recordCount + counts.filteredCount + counts.missingCount
     const offsetCount = split.endOffset - split.startOffset
     invariant(
@@ -194,7 +194,7 @@ export class SplitWorker {
     return counts
   }
 
-  async #prepareOutput(files: OutputFiles): Promise<OutputOfSplit> {
+  async #prepareOutput(files: OutputFiles): Promise<OutputFactory> {
     const { output } = this.#setup
     if (output.kind === 'files') {
       const makeEncoder = await encoderFactory(output.form)

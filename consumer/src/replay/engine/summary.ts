@@ -32,7 +32,9 @@ export interface ReplaySummary extends SplitCounts {
   /** The output's format, compression and schema; null for sinks that do not encode records. */
   readonly form: FileForm | null
   readonly splitCount: number
+  /** The number of splits that earlier runs had already finished. */
   readonly resumedSplitCount: number
+  /** The total size of `files`. */
   readonly fileBytes: number
   readonly partitions: readonly PartitionSummary[]
   /** Ranges without records, by partition and offset. */
@@ -62,7 +64,7 @@ export function summarize(
     readonly results: readonly SplitResult[]
   },
 ): ReplaySummary {
-  const { manifest, results, ...rest } = parts
+  const { manifest, results, ...runFields } = parts
   const byId = new Map(results.map((result) => [result.splitId, result]))
   const ordered = manifest.splits.flatMap(({ id }) => byId.get(id) ?? [])
   const files = ordered.flatMap((result) => fileOf(result, result.file, result.recordCount))
@@ -75,7 +77,7 @@ export function summarize(
     manifestId: manifest.id,
     topics: manifest.topics.map(({ topic, topicId }) => ({ topic, topicId })),
     isComplete: rejects.length === 0 && !gaps.some(isLoss),
-    ...rest,
+    ...runFields,
     ...sumOf(ordered),
     splitCount: manifest.splits.length,
     fileBytes: files.reduce((sum, { bytes }) => sum + bytes, 0),

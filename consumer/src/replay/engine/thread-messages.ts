@@ -36,6 +36,7 @@ export type ToWorker =
 /** Counts of one split, or sums over several. */
 export interface SplitCounts {
   readonly recordCount: number
+  /** Records that the filter excluded. */
   readonly filteredCount: number
   /** Records that did not fully fit the columns. They are also written to a reject file. */
   readonly rejectedCount: number
@@ -94,7 +95,7 @@ export function fromPlainError({ code, message, options, stack }: PlainError): E
 
 export const COUNT_NAMES = ['recordCount', 'filteredCount', 'rejectedCount', 'missingCount', 'readBytes'] as const
 
-/** The counts that `countOf` returns for each name. */
+/** Builds a `SplitCounts` by calling `countOf` with the name of each field. */
 export function countsBy(countOf: (name: keyof SplitCounts) => number): SplitCounts {
   return Object.fromEntries(COUNT_NAMES.map((name) => [name, countOf(name)])) as unknown as SplitCounts
 }

@@ -7,6 +7,7 @@ import { digitCountOf, fitsNanoseconds, type Instant } from '../sinks/instant.ts
 
 interface SampledTimes {
   readonly read: ReturnType<typeof fieldReader>
+  /** The largest number of fractional second digits in the sample; at least 3. */
   digitCount: number
   fitsNanoseconds: boolean
 }
@@ -32,7 +33,7 @@ export class TimePrecisionInference {
     return this.#sampled.size > 0
   }
 
-  /** @param value parsed JSON, or undefined if the value is not JSON. */
+  /** @param value a sampled record value as parsed JSON, or undefined if the value is not JSON. */
   add(value: unknown): void {
     if (!isJsonObject(value)) return
     for (const times of this.#sampled.values()) {

@@ -33,7 +33,7 @@ interface Thread {
 
 export class WorkerPool {
   readonly #setup: WorkerSetup
-  readonly #waiting: ReplaySplit[]
+  readonly #unassignedSplits: ReplaySplit[]
   readonly #listeners: PoolListeners
   readonly #threads = new Set<Thread>()
   /** Resolves when every split is finished. Rejects with the first failure. */
@@ -57,7 +57,7 @@ export class WorkerPool {
   ) {
     this.#setup = setup
     this.#listeners = listeners
-    this.#waiting = [...splits]
+    this.#unassignedSplits = [...splits]
     this.#remainingCount = splits.length
     this.#withHeader = withHeader
     this.failed = new Promise((_, reject) => {
@@ -70,10 +70,10 @@ export class WorkerPool {
     this.failed.catch(() => {})
     this.finished.catch(() => {})
     if (splits.length === 0) this.#resolve()
-    for (let index = 0; index < Math.min(threadCountMax, splits.length); index++) this.#start()
+    for (let index = 0; index < Math.min(threadCountMax, splits.length); index++) this.#startThread()
   }
 
-  /** Ends the run with an error of the main thread. */
+  /** Ends the run with an error that occurred in the main thread. */
   fail(error: unknown): void {
     this.#reject(error)
   }
@@ -83,7 +83,7 @@ export class WorkerPool {
     await Promise.all([...this.#threads].map(({ worker }) => worker.end()))
   }
 
-  #start(): void {
+  #startThread(): void {
     const worker = startSplitThread(this.#setup, {
       message: (message) => this.#receive(thread, message),
       ended: (cause) => {
@@ -111,7 +111,7 @@ export class WorkerPool {
         break
       }
       case 'done':
-        this.#done(thread, message.result)
+        this.#onSplitDone(thread, message.result)
         break
       case 'failed':
         thread.split = null
@@ -119,7 +119,7 @@ export class WorkerPool {
     }
   }
 
-  #done(thread: Thread, result: SplitResult): void {
+  #onSplitDone(thread: Thread, result: SplitResult): void {
     thread.split = null
     try {
       this.#listeners.done(result)
@@ -133,7 +133,7 @@ export class WorkerPool {
   }
 
   #assignNext(thread: Thread): void {
-    const split = this.#waiting.shift()
+    const split = this.#unassignedSplits.shift()
     if (split === undefined) return
     thread.split = split
     thread.worker.send({ type: 'split', split, withHeader: this.#withHeader })

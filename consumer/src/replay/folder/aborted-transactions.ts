@@ -20,7 +20,7 @@ export class AbortedTransactionFilter {
   #aborted: Promise<AbortedBatches> | null = null
 
   /**
-   * Covers one range: only aborts that affect its batches are read.
+   * Creates a filter for one offset range. Only the aborts that affect batches in that range are read.
    * @param endOffset exclusive.
    */
   constructor(state: PartitionState, fromOffset: number, endOffset: number) {
@@ -32,25 +32,26 @@ export class AbortedTransactionFilter {
   /**
    * Returns the batches that are not part of an aborted transaction. Reads no file until a transactional batch appears.
    */
-  async without(bytes: Buffer, batches: readonly BatchView[]): Promise<readonly BatchView[]> {
+  async omitAborted(bytes: Buffer, batches: readonly BatchView[]): Promise<readonly BatchView[]> {
     if (!batches.some(({ header }) => header.transactional && !header.control)) return batches
-    this.#aborted ??= this.#find()
+    this.#aborted ??= this.#findAborted()
     const aborted = await this.#aborted
     return batches.filter(({ position }) => !aborted.has(bytes, position))
   }
 
-  async #find(): Promise<AbortedBatches> {
+  async #findAborted(): Promise<AbortedBatches> {
     const { segments, checkpoint } = this.#state
     const found: AbortedTransaction[] = []
     const sealed = new Map(checkpoint?.sealed.map((each) => [each.baseOffset, each]))
     for (const [index, segment] of segments.entries()) {
       if ((segments[index + 1]?.baseOffset ?? Number.POSITIVE_INFINITY) <= this.#fromOffset) continue
-      const known = sealed.get(segment.baseOffset)
-      if (known !== undefined && (known.abortedFrom ?? Number.POSITIVE_INFINITY) >= this.#endOffset) continue
+      const sealedEntry = sealed.get(segment.baseOffset)
+      if (sealedEntry !== undefined && (sealedEntry.abortedFrom ?? Number.POSITIVE_INFINITY) >= this.#endOffset)
+        continue
       const indexed = await readAbortedIndex(segment)
       found.push(...indexed)
-      const isWhole = checkpoint === null || (known !== undefined && indexed.length > 0)
-      if (!isWhole) found.push(...(await abortedInLog(segment, checkpoint)))
+      const isIndexComplete = checkpoint === null || (sealedEntry !== undefined && indexed.length > 0)
+      if (!isIndexComplete) found.push(...(await abortedInLog(segment, checkpoint)))
     }
     return new AbortedBatches(found)
   }

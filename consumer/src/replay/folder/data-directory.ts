@@ -1,5 +1,6 @@
 /**
- * A broker's data directory, or a copy of it: its partitions and their committed offsets.
+ * A broker's data directory, or a copy of it: its partitions and their committed offsets. Here, committed offsets are
+ * the ranges that Raft has committed, not the positions of consumer groups.
  *
  * A broker may be running on the directory, so a file is cached only while it is unchanged.
  */
@@ -55,8 +56,8 @@ export class DataDirectory {
       return match?.[1] === topic ? [Number(match[2])] : []
     })
     const found = await Promise.all(numbers.map((partition) => this.partition(topic, partition)))
-    const others = await this.#withoutDirectory(topic, found[0]?.topicId ?? null)
-    if (found.length + others.length === 0) throw await this.#unknownTopic(topic, names)
+    const others = await this.#partitionsWithoutDirectory(topic, found[0]?.topicId ?? null)
+    if (found.length + others.length === 0) throw await this.#unknownTopicError(topic, names)
     return [...found, ...others].sort((a, b) => a.partition - b.partition)
   }
 
@@ -64,7 +65,7 @@ export class DataDirectory {
    * Returns the partitions that are in the file of committed offsets but have no directory. Either the directory is
    * lost, or the partition was never written to.
    */
-  async #withoutDirectory(topic: string, knownId: string | null): Promise<FoundPartition[]> {
+  async #partitionsWithoutDirectory(topic: string, knownId: string | null): Promise<FoundPartition[]> {
     const find = async (): Promise<CommittedOffsets[]> => {
       const names = new Set(await this.#partitionDirectories())
       return [...(await this.#readCommitted()).values()].filter(
@@ -85,7 +86,7 @@ export class DataDirectory {
     })
   }
 
-  async #unknownTopic(topic: string, names: readonly string[]): Promise<StratalogError> {
+  async #unknownTopicError(topic: string, names: readonly string[]): Promise<StratalogError> {
     const written = names.flatMap((name) => PARTITION_DIRECTORY.exec(name)?.[1] ?? [])
     const topics = new Set([...written, ...Array.from((await this.#readCommitted()).values(), (line) => line.topic)])
     const text = `${this.path} holds no partition of topic ${topic}`
@@ -93,23 +94,26 @@ export class DataDirectory {
     return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, hint })
   }
 
-  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; STORAGE_ERROR if the directory does not identify its topic. */
+  /**
+   * Finds a partition's directory and topic id.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION; STORAGE_ERROR if the directory does not identify its topic.
+   */
   async partition(topic: string, partition: number): Promise<FoundPartition> {
     const directory = this.#directoryOf(topic, partition)
     const topicId = await readTopicId(directory)
     if (topicId !== null) return { topic, partition, directory, topicId }
     const names = await this.#partitionDirectories()
     // A directory that a broker is still creating has no topic id yet, so count it only if it has segments.
-    const exists = (await listSegments(directory)).length > 0
-    if (!exists) {
-      const hasOthers = names.some((name) => PARTITION_DIRECTORY.exec(name)?.[1] === topic)
+    const hasSegments = (await listSegments(directory)).length > 0
+    if (!hasSegments) {
+      const hasOtherPartitions = names.some((name) => PARTITION_DIRECTORY.exec(name)?.[1] === topic)
       for (const line of (await this.#readCommitted()).values()) {
-        if (line.topic !== topic || line.partition !== partition || !belongsToSource(line, hasOthers)) continue
+        if (line.topic !== topic || line.partition !== partition || !belongsToSource(line, hasOtherPartitions)) continue
         return { topic, partition, directory, topicId: line.topicId }
       }
     }
     const topicPartition = { topic, partition }
-    if (!exists) {
+    if (!hasSegments) {
       const message = `${this.path} holds no partition ${partition} of ${topic}`
       throw partitionError('UNKNOWN_TOPIC_OR_PARTITION', topicPartition, message)
     }
@@ -126,7 +130,10 @@ export class DataDirectory {
     )
   }
 
-  /** Returns null if the broker has recorded nothing for the partition. Errors: STORAGE_ERROR for a corrupt file. */
+  /**
+   * Returns the partition's committed offsets; null if the broker has recorded none.
+   * Errors: STORAGE_ERROR for a corrupt file.
+   */
   async committed({ topicId, partition }: FoundPartition): Promise<CommittedOffsets | null> {
     return (await this.#readCommitted()).get(topicPartitionKey(topicId, partition)) ?? null
   }
@@ -173,6 +180,6 @@ export class DataDirectory {
  * Whether a partition without a directory belongs to this source. It does if it was never written to. It also does if
  * other partitions of its topic are present, which means that its files are lost.
  */
-function belongsToSource({ committedEnd }: CommittedOffsets, hasOthers: boolean): boolean {
-  return committedEnd === 0 || hasOthers
+function belongsToSource({ committedEnd }: CommittedOffsets, hasOtherPartitions: boolean): boolean {
+  return committedEnd === 0 || hasOtherPartitions
 }

@@ -7,7 +7,7 @@
  */
 import type { FileHandle } from 'node:fs/promises'
 import { throwIfAborted } from '@stratalog/client'
-import { batchCorrupt, endsBefore, rangeDeleted, topicRecreated } from '../errors.ts'
+import { batchCorrupt, rangeDeleted, sourceEndsEarly, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
 import { AbortedTransactionFilter } from './aborted-transactions.ts'
@@ -35,14 +35,14 @@ export async function* readDirectory(
   let attempts = 0
   while (position < split.endOffset) {
     throwIfAborted(options.signal)
-    const state = await plannedState(dataDir, split, unsafeToLogEnd)
+    const state = await readCheckedState(dataDir, split, unsafeToLogEnd)
     if (position < state.logStartOffset) throw rangeDeleted(split, position, state.logStartOffset)
     const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= position)
     const segment = state.segments[index]
     const file = segment === undefined ? null : await openOrMissing(segment)
     if (segment === undefined || file === null) {
       if (++attempts < ATTEMPTS_MAX) continue
-      const chunk = missingFile(split, position, state, segment?.path ?? state.directory)
+      const chunk = missingFileChunk(split, position, state, segment?.path ?? state.directory)
       if (!options.skipCorrupt) throw chunk.corrupt.error
       position = chunk.nextOffset
       yield chunk
@@ -68,7 +68,7 @@ export async function* readDirectory(
 }
 
 /** Reports the range from `position` to the next file as corrupt. */
-function missingFile(
+function missingFileChunk(
   split: ReplaySplit,
   position: number,
   { segments, committedEnd }: PartitionState,
@@ -80,14 +80,14 @@ function missingFile(
   return { bytes: Buffer.alloc(0), batches: [], nextOffset: Math.min(next, split.endOffset), file: null, corrupt }
 }
 
-/** Checks that the partition's files are of the planned topic and reach the end of the plan. */
-async function plannedState(
+/** Reads the partition's state, and checks that its files belong to the planned topic and reach the split's end. */
+async function readCheckedState(
   dataDir: DataDirectory,
   split: ReplaySplit,
   unsafeToLogEnd: boolean,
 ): Promise<PartitionState> {
   const state = await partitionState(dataDir, await checkTopic(dataDir, split), unsafeToLogEnd)
-  if (split.endOffset > state.committedEnd) throw endsBefore(split, split.endOffset, state.committedEnd)
+  if (split.endOffset > state.committedEnd) throw sourceEndsEarly(split, split.endOffset, state.committedEnd)
   return state
 }
 
@@ -151,18 +151,21 @@ async function* readSegment(
       location = { position: position + bytes.length, offset: nextOffset }
       leaderEpoch = step.leaderEpoch
       if (nextOffset <= fromOffset) continue
-      const kept = await state.aborted.without(bytes, batches)
+      const kept = await state.aborted.omitAborted(bytes, batches)
       yield { bytes, batches: kept, nextOffset, file: { path: segment.path, position }, corrupt: null, leaderEpoch }
     }
     if (location.offset >= endOffset) return
-    const at = corruption ?? { ...location, reason: 'the file ends before it' }
-    const error = batchCorrupt(split, at.offset, at.reason, { path: segment.path, position: at.position })
-    const next = await resync(file, at.position, at.offset, nextBase)
-    location = next ?? { position: at.position, offset: nextBase }
+    const corruptBatch = corruption ?? { ...location, reason: 'the file ends before it' }
+    const error = batchCorrupt(split, corruptBatch.offset, corruptBatch.reason, {
+      path: segment.path,
+      position: corruptBatch.position,
+    })
+    const next = await resync(file, corruptBatch.position, corruptBatch.offset, nextBase)
+    location = next ?? { position: corruptBatch.position, offset: nextBase }
     // Corruption before the requested offsets does not matter.
     if (location.offset <= fromOffset) continue
     if (!options.skipCorrupt) throw error
-    const startOffset = Math.max(at.offset, fromOffset)
+    const startOffset = Math.max(corruptBatch.offset, fromOffset)
     const nextOffset = Math.min(location.offset, endOffset)
     const corrupt = { startOffset, error }
     yield { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt, leaderEpoch }

@@ -23,14 +23,14 @@ export interface FolderSourceOptions {
   readonly unsafeToLogEnd?: boolean | undefined
 }
 
-const OPTIONS: OptionNames<FolderSourceOptions> = { unsafeToLogEnd: true }
+const OPTION_NAMES: OptionNames<FolderSourceOptions> = { unsafeToLogEnd: true }
 
 /**
  * Creates a source that reads a data directory, starting on first use.
  * @param directory the parent of `topics/`.
  */
 export function folderSource(directory: string, options: FolderSourceOptions = {}): ReplaySource {
-  checkOptions('folderSource', options, OPTIONS)
+  checkOptions('folderSource', options, OPTION_NAMES)
   const { unsafeToLogEnd = false } = options
   const dir = resolve(directory)
   const dataDir = new DataDirectory(dir)

@@ -22,7 +22,7 @@ import {
 } from '@stratalog/proto/segment-files'
 import { orMissing, type SegmentFile } from './partition-files.ts'
 
-const WALK_BYTES = 256 * 1024
+const READ_BUFFER_BYTES = 256 * 1024
 
 export interface LocatedHeader {
   readonly position: number
@@ -46,7 +46,7 @@ async function readEntries<T>(path: string, entryBytes: number, read: (bytes: Bu
   return Array.from({ length: Math.floor(bytes.length / entryBytes) }, (_, index) => read(bytes, index * entryBytes))
 }
 
-/** null when no batch begins at the position. */
+/** Reads the batch header at `position`; null if no batch begins there. */
 export async function headerAt(file: FileHandle, position: number): Promise<BatchHeader | null> {
   const buffer = Buffer.allocUnsafe(RECORD_BATCH_OVERHEAD_BYTES)
   const { bytesRead } = await file.read(buffer, 0, buffer.length, position)
@@ -67,7 +67,7 @@ export async function segmentBytes(file: FileHandle): Promise<SegmentBytes> {
  * batch. CRCs are not checked.
  */
 export async function* walkHeaders(file: FileHandle, position: number): AsyncGenerator<LocatedHeader, void, undefined> {
-  const buffer = Buffer.allocUnsafe(WALK_BYTES)
+  const buffer = Buffer.allocUnsafe(READ_BUFFER_BYTES)
   let at = position
   let expectedOffset: number | null = null
   for (;;) {

@@ -41,9 +41,9 @@ const ATTEMPTS_MAX = 10
 export interface PartitionState {
   readonly directory: string
   readonly logStartOffset: number
-  /** Exclusive. */
+  /** The end of the committed records (exclusive). */
   readonly committedEnd: number
-  /** Ascending; some may lie below the log start. */
+  /** The segment files, ascending; some may lie below the log start. */
   readonly segments: readonly SegmentFile[]
   readonly checkpoint: LogCheckpoint | null
   /** Ranges whose files are missing, ascending. */
@@ -64,17 +64,17 @@ export async function partitionState(
   const committed = await dataDir.committed(found)
   const { checkpoint, segments } = await consistentFiles(found.directory)
   // A directory copied from Kafka has neither a checkpoint nor committed offsets. Its log starts at the first segment.
-  const isKnown = checkpoint !== null || committed !== null
-  const logStartOffset = isKnown
+  const isLogStartRecorded = checkpoint !== null || committed !== null
+  const logStartOffset = isLogStartRecorded
     ? Math.max(checkpoint?.logStartOffset ?? 0, committed?.logStartOffset ?? 0)
     : (segments[0]?.baseOffset ?? 0)
   let committedEnd = committed?.committedEnd ?? null
   const recoveryPoint = await readRecoveryPoint(found.directory, checkpoint?.generation ?? null)
   const flushedEnd = Math.max(checkpoint?.flushedEndOffset ?? 0, recoveryPoint, logStartOffset)
   if (unsafeToLogEnd) {
-    committedEnd = Math.max(committedEnd ?? 0, flushedEnd, await validEnd(segments))
+    committedEnd = Math.max(committedEnd ?? 0, flushedEnd, await endOfValidBatches(segments))
   } else if (committedEnd !== null && !isLastFileMissing(checkpoint, segments)) {
-    committedEnd = Math.min(committedEnd, Math.max(flushedEnd, await cleanEnd(segments, committedEnd)))
+    committedEnd = Math.min(committedEnd, Math.max(flushedEnd, await clampToCleanLogEnd(segments, committedEnd)))
   }
   if (committedEnd === null) throw committedEndUnknown(dataDir, found)
   committedEnd = Math.max(committedEnd, logStartOffset)
@@ -169,7 +169,7 @@ export async function openOrMissing(segment: SegmentFile): Promise<FileHandle | 
  * Returns the end of the log if it ends with a complete batch before `endOffset`; otherwise `endOffset`, so that
  * reading reports the corruption.
  */
-async function cleanEnd(segments: readonly SegmentFile[], endOffset: number): Promise<number> {
+async function clampToCleanLogEnd(segments: readonly SegmentFile[], endOffset: number): Promise<number> {
   const last = segments.at(-1)
   if (last === undefined || last.baseOffset >= endOffset) return endOffset
   const found = await withFile(last, async (file) => {
@@ -189,11 +189,11 @@ async function cleanEnd(segments: readonly SegmentFile[], endOffset: number): Pr
  * Returns the end offset of the last segment, excluding a torn write at its end. Corruption earlier in the file does
  * not shorten the result, so that reading reports it.
  */
-async function validEnd(segments: readonly SegmentFile[]): Promise<number> {
+async function endOfValidBatches(segments: readonly SegmentFile[]): Promise<number> {
   const last = segments.at(-1)
   if (last === undefined) return 0
   const found = await withFile(last, async (file) => {
-    // Fix the file size before the scan, so that a batch that a running broker completes meanwhile does not look
+    // Capture the file size before the scan, so that a batch that a running broker completes meanwhile does not look
     // corrupt.
     const bytes = await segmentBytes(file)
     let position = await floorPosition(file, last, Number.MAX_SAFE_INTEGER)

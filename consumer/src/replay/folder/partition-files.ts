@@ -30,12 +30,12 @@ export async function listSegments(directory: string): Promise<SegmentFile[]> {
   return segments.sort((a, b) => a.baseOffset - b.baseOffset)
 }
 
-/** 32 hexadecimal digits; null if the file is missing or corrupt. */
+/** Reads the topic id as 32 hexadecimal digits; null if the file is missing or corrupt. */
 export async function readTopicId(directory: string): Promise<string | null> {
   return decodePartitionMetadata(await readSmallFile(directory, PARTITION_METADATA_FILE))
 }
 
-/** Null if the checkpoint is missing, corrupt or of another version. */
+/** Reads the log's checkpoint; null if it is missing, corrupt or of another version. */
 export async function readCheckpoint(directory: string): Promise<LogCheckpoint | null> {
   return decodeLogCheckpoint(await readSmallFile(directory, LOG_CHECKPOINT_FILE))
 }
@@ -63,11 +63,12 @@ export function epochAt(checkpoint: LogCheckpoint | null, offset: number): numbe
   return checkpoint.epochs.findLast(([, startOffset]) => startOffset <= offset)?.[0] ?? null
 }
 
-export async function orMissing<T, M>(promise: Promise<T>, missing: M): Promise<T | M> {
+/** Resolves like `promise`, but with `fallback` if it rejects because a file or directory does not exist. */
+export async function orMissing<T, M>(promise: Promise<T>, fallback: M): Promise<T | M> {
   try {
     return await promise
   } catch (error) {
-    if (isMissing(error)) return missing
+    if (isMissing(error)) return fallback
     throw error
   }
 }

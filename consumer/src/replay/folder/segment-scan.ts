@@ -41,7 +41,7 @@ interface ScanCursor {
   minEpoch: number
 }
 
-/** Stops at `endOffset`, at the end of the file, or at corruption. Does not close the file. */
+/** Yields valid batches until `endOffset`, the end of the file, or corruption. Does not close the file. */
 export async function* scanSegment(file: FileHandle, options: ScanOptions): AsyncGenerator<ScanStep, void, undefined> {
   const { endOffset, chunkBytes } = options
   const cursor: ScanCursor = {
@@ -54,11 +54,11 @@ export async function* scanSegment(file: FileHandle, options: ScanOptions): Asyn
     for (;;) {
       const { buffer, isFileEnd } = await reading
       const start = cursor.position
-      const { batches, wholeBytes, neededBytes, fault } = takeBatches(buffer, isFileEnd, cursor, options)
+      const { batches, validBytes, neededBytes, fault } = takeBatches(buffer, isFileEnd, cursor, options)
       const isDone = fault !== null || neededBytes === 0 || (cursor.expectedOffset ?? 0) >= endOffset
       if (!isDone) reading = readAt(file, cursor.position, Math.max(chunkBytes, neededBytes))
-      if (wholeBytes > 0) {
-        const bytes = buffer.subarray(0, wholeBytes)
+      if (validBytes > 0) {
+        const bytes = buffer.subarray(0, validBytes)
         const { minEpoch: leaderEpoch, expectedOffset } = cursor
         yield { kind: 'batches', bytes, batches, position: start, nextOffset: expectedOffset!, leaderEpoch }
       }
@@ -76,7 +76,7 @@ export async function* scanSegment(file: FileHandle, options: ScanOptions): Asyn
 /** The result of `takeBatches`. `neededBytes` is the size to read for the next batch; 0 = the scan is complete. */
 interface TakeResult {
   readonly batches: readonly BatchView[]
-  readonly wholeBytes: number
+  readonly validBytes: number
   readonly neededBytes: number
   readonly fault: string | null
 }
@@ -87,26 +87,26 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, cursor: ScanCursor, opt
   let at = 0
   const stop = (neededBytes: number, fault: string | null = null): TakeResult => ({
     batches,
-    wholeBytes: at,
+    validBytes: at,
     neededBytes,
     fault,
   })
   while (cursor.expectedOffset === null || cursor.expectedOffset < options.endOffset) {
-    const restBytes = buffer.length - at
-    if (restBytes === 0 && isFileEnd) return stop(0)
-    const header = nextBatch(buffer, at, isFileEnd ? restBytes : Number.POSITIVE_INFINITY)
+    const remainingBytes = buffer.length - at
+    if (remainingBytes === 0 && isFileEnd) return stop(0)
+    const header = nextBatch(buffer, at, isFileEnd ? remainingBytes : Number.POSITIVE_INFINITY)
     if (header === null) return stop(RECORD_BATCH_OVERHEAD_BYTES)
     if (typeof header === 'string') return stop(0, header)
     const { baseOffset, sizeBytes } = header
     // Validate the header first, because its size determines how much memory is allocated.
-    const known = options.minEpoch === null ? null : options.epochAt(baseOffset)
+    const knownEpoch = options.minEpoch === null ? null : options.epochAt(baseOffset)
     const minEpoch = options.minEpoch === null ? Number.NEGATIVE_INFINITY : cursor.minEpoch
     const fault = placeFault(buffer, at, cursor.expectedOffset ?? baseOffset, minEpoch)
     if (fault !== null) return stop(0, fault)
-    if (known !== null && header.leaderEpoch !== known) {
-      return stop(0, `leader epoch is ${header.leaderEpoch}, not ${known}`)
+    if (knownEpoch !== null && header.leaderEpoch !== knownEpoch) {
+      return stop(0, `leader epoch is ${header.leaderEpoch}, not ${knownEpoch}`)
     }
-    if (sizeBytes > restBytes) return stop(sizeBytes)
+    if (sizeBytes > remainingBytes) return stop(sizeBytes)
     if (!verifyBatchCrc(buffer, at, sizeBytes)) return stop(0, 'CRC-32C does not match')
     batches.push({ position: at, header })
     at += sizeBytes
@@ -116,7 +116,7 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, cursor: ScanCursor, opt
   }
   return stop(0)
 }
-/** Reads into a new buffer each time, because the reader keeps it. */
+/** Reads up to `bytes` bytes. Uses a new buffer each time, because the consumer of the scan may keep it. */
 async function readAt(
   file: FileHandle,
   position: number,

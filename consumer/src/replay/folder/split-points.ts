@@ -24,7 +24,7 @@ export async function splitPoints(
 ): Promise<SplitPoint[]> {
   const cuts: Cut[] = []
   let bytesBefore = 0
-  let end = 0
+  let totalBytes = 0
   for (const [index, segment] of segments.entries()) {
     const segmentEnd = segments[index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER
     if (segmentEnd <= startOffset || segment.baseOffset >= endOffset) continue
@@ -33,17 +33,19 @@ export async function splitPoints(
     if (found === null) continue
     const { cuts: inside, startPosition, endPosition } = found
     for (const { offset, at, leaderEpoch } of inside) {
-      const atInAll = bytesBefore + at - startPosition
+      const concatenatedPosition = bytesBefore + at - startPosition
       const last = cuts.at(-1)
-      if (last === undefined) cuts.push({ offset: Math.max(offset, startOffset), at: atInAll, leaderEpoch })
-      else if (atInAll - last.at >= targetBytes && offset > last.offset) cuts.push({ offset, at: atInAll, leaderEpoch })
+      if (last === undefined)
+        cuts.push({ offset: Math.max(offset, startOffset), at: concatenatedPosition, leaderEpoch })
+      else if (concatenatedPosition - last.at >= targetBytes && offset > last.offset)
+        cuts.push({ offset, at: concatenatedPosition, leaderEpoch })
     }
     bytesBefore += Math.max(0, endPosition - startPosition)
-    end = bytesBefore
+    totalBytes = bytesBefore
   }
   return cuts.map(({ offset, at, leaderEpoch }, index) => ({
     offset: index === 0 ? startOffset : offset,
-    bytes: (cuts[index + 1]?.at ?? end) - at,
+    bytes: (cuts[index + 1]?.at ?? totalBytes) - at,
     leaderEpoch,
   }))
 }
@@ -60,26 +62,26 @@ async function segmentCuts(
   const last = await findBatch(file, segment, endOffset)
   const endPosition = last === null ? fileBytes : endPositionOf(last, endOffset)
   const cuts: Cut[] = [toCut(first)]
-  let latest = first
+  let lastCutBatch = first
   const add = (located: LocatedHeader): void => {
     const { position, header } = located
-    if (position - latest.position < targetBytes || position >= endPosition) return
+    if (position - lastCutBatch.position < targetBytes || position >= endPosition) return
     // A corrupt header may hold any offset.
-    if (header.baseOffset <= latest.header.lastOffset || header.baseOffset >= endOffset) return
+    if (header.baseOffset <= lastCutBatch.header.lastOffset || header.baseOffset >= endOffset) return
     cuts.push(toCut(located))
-    latest = located
+    lastCutBatch = located
   }
-  let indexed = first.position
+  let lastIndexedPosition = first.position
   for (const { lastOffset, position } of await readOffsetIndex(segment)) {
     if (position <= first.position || position >= endPosition) continue
-    indexed = Math.max(indexed, position)
-    if (position - latest.position < targetBytes) continue
+    lastIndexedPosition = Math.max(lastIndexedPosition, position)
+    if (position - lastCutBatch.position < targetBytes) continue
     const header = await headerAt(file, position)
     if (header?.lastOffset === lastOffset) add({ position, header })
   }
   // The index of the active segment is written later than its log, possibly by more than `targetBytes`.
-  if (endPosition - indexed > targetBytes) {
-    for await (const located of walkHeaders(file, indexed)) {
+  if (endPosition - lastIndexedPosition > targetBytes) {
+    for await (const located of walkHeaders(file, lastIndexedPosition)) {
       if (located.header.baseOffset >= endOffset) break
       add(located)
     }

@@ -35,12 +35,12 @@ export async function offsetForTime(state: PartitionState, timestampMs: number):
       bases.length === 0 || bases.some((base) => (maxTimestamps.get(base) ?? Number.POSITIVE_INFINITY) >= timestampMs)
     )
   })
-  const found = await firstPresent(state, maxTimestamps, timestampMs)
+  const found = await searchExistingSegments(state, maxTimestamps, timestampMs)
   if (missing === undefined) return found
   return found === null ? missing.startOffset : Math.min(found, missing.startOffset)
 }
 
-async function firstPresent(
+async function searchExistingSegments(
   state: PartitionState,
   maxTimestamps: ReadonlyMap<number, number>,
   timestampMs: number,
@@ -71,9 +71,9 @@ async function searchSegment(
   { logStartOffset, endOffset }: { readonly logStartOffset: number; readonly endOffset: number },
   timestampMs: number,
 ): Promise<number | null> {
-  let batchStart: BatchStart | null = await searchStart(file, segment, timestampMs)
+  let batchStart: BatchStart | null = await findSearchStart(file, segment, timestampMs)
   /** An offset within corrupt data, if no valid batch has been found since. */
-  let inCorruption: number | null = null
+  let offsetInCorruption: number | null = null
   while (batchStart !== null) {
     const scan = scanSegment(file, {
       position: batchStart.position,
@@ -89,7 +89,7 @@ async function searchSegment(
         batchStart = await resync(file, step.position, step.offset, endOffset)
         const corruptEnd = batchStart?.offset ?? endOffset
         if (corruptEnd <= logStartOffset) continue
-        inCorruption ??= Math.min(Math.max(step.offset, logStartOffset) + 1, corruptEnd - 1)
+        offsetInCorruption ??= Math.min(Math.max(step.offset, logStartOffset) + 1, corruptEnd - 1)
         continue
       }
       for (const batch of step.batches) {
@@ -97,22 +97,23 @@ async function searchSegment(
         if (header.control || header.lastOffset < logStartOffset) continue
         const offset =
           header.maxTimestamp < timestampMs ? null : firstRecordAt(step.bytes, batch, timestampMs, logStartOffset)
-        if (offset !== null) return offset === header.baseOffset ? (inCorruption ?? offset) : offset
-        inCorruption = null
+        if (offset !== null) return offset === header.baseOffset ? (offsetInCorruption ?? offset) : offset
+        offsetInCorruption = null
       }
     }
   }
-  return inCorruption
+  return offsetInCorruption
 }
 
-/** A batch at or before the first record of that time, as late as the time index allows. */
-async function searchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<BatchStart> {
+/** Returns the batch at which to start the search: the latest one that the time index shows is not past the match. */
+async function findSearchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<BatchStart> {
   const start = { position: 0, offset: segment.baseOffset }
   const entry = (await readTimeIndex(segment)).findLast(({ timestamp }) => timestamp <= timestampMs)
   if (entry === undefined) return start
   const located = await findBatch(file, segment, entry.lastOffset)
-  const agrees = located?.header.lastOffset === entry.lastOffset && located.header.maxTimestamp === entry.timestamp
-  return agrees ? { position: located.position, offset: located.header.baseOffset } : start
+  const matchesIndex =
+    located?.header.lastOffset === entry.lastOffset && located.header.maxTimestamp === entry.timestamp
+  return matchesIndex ? { position: located.position, offset: located.header.baseOffset } : start
 }
 
 function firstRecordAt(

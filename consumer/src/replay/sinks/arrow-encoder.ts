@@ -18,17 +18,17 @@ type Flechette = typeof import('@uwdata/flechette')
 
 export type ArrowCodec = 'none' | 'zstd'
 
-/** The continuation mark and a length of zero. */
+/** Arrow's end-of-stream marker: the continuation marker and a length of zero. */
 const END_OF_STREAM = Buffer.from([0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0])
 /** Arrow's extension type for JSON; readers that do not know it see text. */
 const JSON_EXTENSION = new Map([
   ['ARROW:extension:name', 'arrow.json'],
   ['ARROW:extension:metadata', ''],
 ])
-/** Continuation mark and length in front of each message's metadata. */
+/** The size of the continuation marker and the length in front of each message's metadata. */
 const MESSAGE_PREFIX_BYTES = 8
 
-/** Errors: UNSUPPORTED_FORMAT when the optional package is not installed. */
+/** Returns a factory for Arrow encoders. Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */
 export async function loadArrow(): Promise<
   (target: ByteTarget, schema: OutputSchema, topicPartition: TopicPartition, codec: ArrowCodec) => RecordEncoder
 > {
@@ -69,7 +69,7 @@ class ArrowWriter implements RowGroupWriter {
     const bytes = Buffer.from(encoded)
     const end = bytes.length - END_OF_STREAM.length
     invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream ends with its mark')
-    // The length of the metadata follows the continuation mark; a schema message has no body.
+    // The length of the metadata follows the continuation marker; a schema message has no body.
     const schemaEnd = MESSAGE_PREFIX_BYTES + bytes.readInt32LE(4)
     this.#target.write(bytes.subarray(this.#hasSchema ? schemaEnd : 0, end))
     this.#hasSchema = true

@@ -9,13 +9,14 @@ import type { Misfit } from './misfits.ts'
 import type { RecordEncoder } from './record-encoder.ts'
 import type { RowShaper } from './row-shaper.ts'
 
+/** A row group is written when it reaches either of these limits. */
 const ROWS_MAX = 131_072
 const BYTES_MAX = 32 * 1024 * 1024
 /** Memory of a cell in addition to its text or bytes. */
 const CELL_BYTES = 8
 
 export interface RowGroupWriter {
-  /** @param cells those of each column, in order. */
+  /** @param cells one list of cells per column, in column order. */
   writeRows(cells: readonly (readonly Cell[])[], rowCount: number): void
   /** Writes the file's trailer. */
   finish(): void
@@ -69,7 +70,7 @@ export class ColumnarEncoder implements RecordEncoder {
   }
 }
 
-/** Errors: UNSUPPORTED_FORMAT naming the package when it is not installed. */
+/** Imports a format's optional package. Errors: UNSUPPORTED_FORMAT naming the package if it is not installed. */
 export async function loadFormatPackage<Module>(
   format: string,
   name: string,

@@ -8,12 +8,13 @@ import { StratalogError } from '@stratalog/proto'
 import type { TimePrecision } from './instant.ts'
 
 /**
+ * The type of a column.
  * `string` holds any value: text unchanged, anything else as JSON text. `json` holds the JSON text of any value.
  * `timestamp` holds RFC 3339 times and ms since 1970. `int64` is exact.
  */
 export type ColumnType = 'boolean' | 'int32' | 'int64' | 'double' | 'string' | 'json' | 'binary' | 'timestamp'
 
-/** Every column may be null. */
+/** A column of the output. Every column is nullable. */
 export interface Column {
   readonly name: string
   readonly type: ColumnType
@@ -27,6 +28,7 @@ export interface Column {
 }
 
 /**
+ * The set of columns that a record is written to.
  * - `raw`: position, timestamp, and key and value as bytes. Every record fits.
  * - `text`: the same, with key and value as UTF-8 text.
  * - `json`: the position columns, then one column per field of values that are JSON objects.
@@ -37,7 +39,7 @@ export interface OutputSchema {
   readonly mode: ColumnsMode
   /** Columns for the fields of JSON values, in order; empty unless `mode` is `json`. */
   readonly fields: readonly Column[]
-  /** Whether the position columns precede the fields (always true for `raw` and `text`). */
+  /** Whether rows begin with position columns, such as partition and offset (always true for `raw` and `text`). */
   readonly place: boolean
   /**
    * Whether the position columns are followed by `_rest`, which holds what fits no other column. Absent in checkpoints
@@ -66,16 +68,16 @@ export const REST_COLUMN: Column = { name: '_rest', type: 'json' }
 
 export function columnsOf(schema: OutputSchema): readonly Column[] {
   if (schema.mode === 'json') {
-    const place = schema.place ? POSITION_COLUMNS : []
-    return [...place, ...(schema.rest === true ? [REST_COLUMN] : []), ...schema.fields]
+    const positionColumns = schema.place ? POSITION_COLUMNS : []
+    return [...positionColumns, ...(schema.rest === true ? [REST_COLUMN] : []), ...schema.fields]
   }
-  const bytes: ColumnType = schema.mode === 'raw' ? 'binary' : 'string'
+  const keyValueType: ColumnType = schema.mode === 'raw' ? 'binary' : 'string'
   return [
     { name: 'partition', type: 'int32' },
     { name: 'offset', type: 'int64' },
     { name: 'timestamp', type: 'timestamp' },
-    { name: 'key', type: bytes },
-    { name: 'value', type: bytes },
+    { name: 'key', type: keyValueType },
+    { name: 'value', type: keyValueType },
     { name: 'headers', type: 'json' },
   ]
 }
@@ -83,10 +85,10 @@ export function columnsOf(schema: OutputSchema): readonly Column[] {
 /**
  * Gives each field a column name that is unique, ignoring case, by adding `_` as often as needed.
  *
- * @param taken the names of other columns, and of directories that tools read as columns.
+ * @param reservedNames the names of other columns, and of directories that tools read as columns.
  */
-export function nameColumns(fields: readonly Column[], taken: readonly string[]): Column[] {
-  const used = new Set(taken.map((name) => name.toLowerCase()))
+export function nameColumns(fields: readonly Column[], reservedNames: readonly string[]): Column[] {
+  const used = new Set(reservedNames.map((name) => name.toLowerCase()))
   return fields.map(({ name: given, type, field = given, precision }) => {
     // A lone surrogate cannot be written in UTF-8.
     let name = given.replace(LONE_SURROGATE, '\ufffd')
@@ -119,7 +121,7 @@ export function checkSchema(schema: OutputSchema): OutputSchema {
   return schema
 }
 
-/** A name in JSON's quotes, or up to the next colon or comma; then optionally a colon and a type. */
+/** Matches one field: a name, either JSON-quoted or ending at the next colon or comma, and an optional `:type`. */
 const FIELD = /\s*(?:("(?:[^"\\]|\\.)*")|((?!")[^,:]*?))\s*(?::\s*([^,]*?)\s*)?(?:,|$)/y
 
 /**
@@ -135,7 +137,7 @@ export function parseFields(text: string): Column[] {
     if (match === null)
       throw invalidSchema(`the fields cannot be read from ${JSON.stringify(text.slice(at, at + 40))} on`)
     const [whole, quoted, plain = '', type = 'string'] = match
-    fields.push({ name: quoted === undefined ? plain : nameIn(quoted), ...parseType(type) })
+    fields.push({ name: quoted === undefined ? plain : unquoteName(quoted), ...parseType(type) })
     if (!whole.endsWith(',')) return fields
   } while (pattern.lastIndex <= text.length)
   return fields
@@ -148,7 +150,7 @@ function parseType(text: string): Pick<Column, 'type' | 'precision'> {
     : { type: 'timestamp', precision: Number(digits) as TimePrecision }
 }
 
-function nameIn(quoted: string): string {
+function unquoteName(quoted: string): string {
   try {
     return String(JSON.parse(quoted))
   } catch {

@@ -13,9 +13,9 @@ interface ExactJson {
   parse(text: string, reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown): unknown
 }
 
-const EXACT = JSON as unknown as ExactJson
+const EXACT_JSON = JSON as unknown as ExactJson
 /** Whether this runtime can keep the text of a number: Node 22 and later. */
-export const SUPPORTS_RAW_JSON: boolean = typeof EXACT.rawJSON === 'function'
+export const SUPPORTS_RAW_JSON: boolean = typeof EXACT_JSON.rawJSON === 'function'
 /**
  * A quick test for numbers that JavaScript might write differently: those with many digits, a fraction that ends in 0,
  * an exponent, a negative zero, or a very small fraction.
@@ -33,7 +33,7 @@ const INT64_MIN = -(2n ** 63n)
 /** Like `JSON.parse`, but keeps the source text of numbers that would otherwise change. Errors: SyntaxError. */
 export function parseVerbatim(text: string): unknown {
   return SUPPORTS_RAW_JSON && MAY_CHANGE.test(text) && hasChangingNumber(text)
-    ? EXACT.parse(text, keepText)
+    ? EXACT_JSON.parse(text, keepText)
     : JSON.parse(text)
 }
 
@@ -52,12 +52,12 @@ function isAsWritten(value: number, source: string): boolean {
 
 function keepText(_key: string, value: unknown, { source }: { readonly source?: string }): unknown {
   if (typeof value !== 'number' || source === undefined || isAsWritten(value, source)) return value
-  return EXACT.rawJSON(source)
+  return EXACT_JSON.rawJSON(source)
 }
 
-/** The text of a number that was kept; null for any other value. */
-export function keptNumber(value: unknown): string | null {
-  return SUPPORTS_RAW_JSON && EXACT.isRawJSON(value) ? (value as RawNumber).rawJSON : null
+/** Returns the source text of a number that `parseVerbatim` kept as text; null for any other value. */
+export function rawNumberText(value: unknown): string | null {
+  return SUPPORTS_RAW_JSON && EXACT_JSON.isRawJSON(value) ? (value as RawNumber).rawJSON : null
 }
 
 /** Returns the number as a 64-bit integer, or null if it is not one; `5.0` and `5e3` are integers. */
@@ -78,11 +78,11 @@ export function doubleOf(value: number | string): number | null {
   const { digits, exponent } = decimalOf(value)
   if (digits === '') return double
   if (!Number.isFinite(double) || digits.length > DIGITS_MAX) return null
-  const held = decimalOf(double.toPrecision(digits.length))
-  return held.digits === digits && held.exponent === exponent ? double : null
+  const roundTripped = decimalOf(double.toPrecision(digits.length))
+  return roundTripped.digits === digits && roundTripped.exponent === exponent ? double : null
 }
 
-/** Digits without zeros at either end, and the power of ten to multiply them with. */
+/** Splits a number into its digits, without zeros at either end, and the power of ten to multiply them by. */
 function decimalOf(text: string): { readonly digits: string; readonly exponent: number } {
   const [, , whole = '', fraction = '', power = '0'] = NUMBER.exec(text) ?? []
   const all = (whole + fraction).replace(/^0+/, '')
@@ -92,7 +92,7 @@ function decimalOf(text: string): { readonly digits: string; readonly exponent: 
 
 /** Whether a value is an object with fields: not null, a list, or a number whose text was kept. */
 export function isJsonObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && keptNumber(value) === null
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && rawNumberText(value) === null
 }
 
 /** Returns the value of a field; undefined for inherited properties such as `toString`. */

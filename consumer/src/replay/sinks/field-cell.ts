@@ -2,7 +2,7 @@
 import { bytesAsJson, isText } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { Column, ColumnType } from './columns.ts'
-import { doubleOf, int64Of, keptNumber } from './exact-json.ts'
+import { doubleOf, int64Of, rawNumberText } from './exact-json.ts'
 import { type FineInstant, parseInstant } from './instant.ts'
 
 /**
@@ -16,15 +16,15 @@ import { type FineInstant, parseInstant } from './instant.ts'
  */
 export type Cell = number | bigint | boolean | string | Buffer | FineInstant | null
 
-/** Starts a cell with binary data, in base64: a `data:` URL (RFC 2397). */
-const BASE64_MARK = 'data:application/octet-stream;base64,'
-const MARK_BYTES = Buffer.from(BASE64_MARK)
+/** The prefix of a cell that holds binary data in base64. Such a cell is a `data:` URL (RFC 2397). */
+const BASE64_PREFIX = 'data:application/octet-stream;base64,'
+const BASE64_PREFIX_BUFFER = Buffer.from(BASE64_PREFIX)
 /** `isWellFormed` exists in all supported runtimes, but not in the type definitions that we compile with. */
 interface UnicodeText {
   isWellFormed(): boolean
 }
 
-/** Undefined when the column cannot hold the value. Missing and null fields are null. */
+/** Converts a JSON field to a cell: null for a missing or null field, undefined if the column type cannot hold it. */
 export function fieldCell(type: ColumnType, value: unknown): Cell | undefined {
   if (value === undefined || value === null) return null
   switch (type) {
@@ -60,7 +60,7 @@ function stringCell(value: unknown): string | undefined {
 }
 
 function numberCell<T extends Cell>(value: unknown, convert: (value: number | string) => T | null): T | undefined {
-  const number = typeof value === 'number' ? value : keptNumber(value)
+  const number = typeof value === 'number' ? value : rawNumberText(value)
   return number === null ? undefined : (convert(number) ?? undefined)
 }
 
@@ -74,7 +74,7 @@ function millisecondsOf(value: number | string): number | null {
   return typeof integer === 'number' ? integer : null
 }
 
-/** Stricter than `isText`, because CSV cannot escape NUL and many readers of text columns reject it. */
+/** Whether the bytes are text without NUL. CSV cannot escape NUL, and many readers of text columns reject it. */
 export function fitsTextColumn(bytes: Buffer): boolean {
   return isText(bytes) && !bytes.includes(0)
 }
@@ -84,8 +84,9 @@ export function fitsTextColumn(bytes: Buffer): boolean {
  * `data:` URL. Text that starts like such a URL is encoded too, so that the prefix always means base64.
  */
 export function textCell(bytes: Buffer): Buffer | string {
-  if (fitsTextColumn(bytes) && !bytes.subarray(0, MARK_BYTES.length).equals(MARK_BYTES)) return bytes
-  return BASE64_MARK + bytes.toString('base64')
+  if (fitsTextColumn(bytes) && !bytes.subarray(0, BASE64_PREFIX_BUFFER.length).equals(BASE64_PREFIX_BUFFER))
+    return bytes
+  return BASE64_PREFIX + bytes.toString('base64')
 }
 
 /** Headers as JSON text; null without any. */

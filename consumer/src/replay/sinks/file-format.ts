@@ -39,17 +39,23 @@ export interface FileForm {
 /** Makes the encoder of one split. `withHeader` is false where the split continues a stream. */
 export type EncoderFactory = (target: ByteTarget, topicPartition: TopicPartition, withHeader: boolean) => RecordEncoder
 
-/** Errors: UNSUPPORTED_FORMAT naming what would be allowed. */
+/** Checks that the format allows the compression and the mode. Errors: UNSUPPORTED_FORMAT naming what is allowed. */
 export function checkForm(format: FileFormat, compression: FileCompression, mode: ColumnsMode): void {
   if (!Object.hasOwn(COMPRESSIONS, format)) {
-    throw unsupported(`${String(format)} is not a known format`, `Use one of ${Object.keys(COMPRESSIONS).join(', ')}.`)
+    throw unsupportedFormat(
+      `${String(format)} is not a known format`,
+      `Use one of ${Object.keys(COMPRESSIONS).join(', ')}.`,
+    )
   }
   const [compressions, modes] = [COMPRESSIONS[format], COLUMN_MODES[format]]
   if (!compressions.includes(compression)) {
-    throw unsupported(`${format} cannot be compressed with ${compression}`, `Use one of ${compressions.join(', ')}.`)
+    throw unsupportedFormat(
+      `${format} cannot be compressed with ${compression}`,
+      `Use one of ${compressions.join(', ')}.`,
+    )
   }
   if (!modes.includes(mode)) {
-    throw unsupported(`${format} has no columns of the kind ${mode}`, `Use one of ${modes.join(', ')}.`)
+    throw unsupportedFormat(`${format} has no columns of the kind ${mode}`, `Use one of ${modes.join(', ')}.`)
   }
 }
 
@@ -89,6 +95,6 @@ export async function encoderFactory(form: FileForm): Promise<EncoderFactory> {
     : (target, topicPartition) => new NdjsonEncoder(target, topicPartition, schema)
 }
 
-export function unsupported(message: string, hint: string): StratalogError {
+export function unsupportedFormat(message: string, hint: string): StratalogError {
   return new StratalogError('UNSUPPORTED_FORMAT', message, { hint })
 }

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { FakeFiles } from '../test/fake-files.ts'
 import { splitOf } from '../test/memory-source.ts'
-import { Collected, record } from '../test/sink-records.ts'
+import { CollectingTarget, record } from '../test/sink-records.ts'
 import { rejectFilePath, splitFilePath } from './file-names.ts'
 import { PackedEncoder, unpackRecords } from './packed-records.ts'
 import { RejectFile } from './reject-file.ts'
@@ -26,7 +26,7 @@ test('a file gets its final name only when it is complete, synced and checksumme
 
 test('a full disk is OUTPUT_FAILED with path and cause, and leaves nothing', () => {
   const files = new FakeFiles()
-  files.roomBytes = 5
+  files.freeBytes = 5
   const file = new SplitFile(files, 'out', 'a.csv')
   file.write(Buffer.from('1234'))
   assert.throws(() => file.write(Buffer.from('5678')), {
@@ -79,7 +79,7 @@ test('packed records survive a round trip', () => {
   )
   fc.assert(
     fc.property(records, (given) => {
-      const target = new Collected()
+      const target = new CollectingTarget()
       const encoder = new PackedEncoder(target)
       for (const each of given) assert.equal(encoder.append(each), null)
       encoder.finish()

@@ -1,6 +1,6 @@
 /** RFC 3339 times with all their digits, and their representation in timestamp columns. */
 
-/** Digits after the second, as in SQL's `TIMESTAMP(6)`. */
+/** The number of fractional second digits, as in SQL's `TIMESTAMP(6)`. */
 export type TimePrecision = 3 | 6 | 9
 
 /** A time with digits beyond the millisecond. */
@@ -11,7 +11,7 @@ export interface FineInstant {
   readonly subMsDigits: string
 }
 
-/** A number is ms since 1970. */
+/** A point in time: a number of ms since 1970, or a FineInstant if it has sub-millisecond digits. */
 export type Instant = number | FineInstant
 
 /**
@@ -22,7 +22,7 @@ const INSTANT =
   /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?:(:\d{2})(?:[.,](\d+))?)? ?(?:Z|([+-]\d{2})(?::?(\d{2}))?))?$/i
 /** Latest time that a Date can write in ISO 8601. */
 const DATE_MS_MAX = 8.64e15
-/** 64 bits of nanoseconds reach from the year 1677 to 2262. */
+/** The largest time, in ms, that fits into 64 bits as nanoseconds. That range covers the years 1677 to 2262. */
 const NANOSECONDS_MS_MAX = 9_223_372_036_853
 
 /** Parses a date or time. Returns undefined for any other text, and for invalid dates such as February 30. */
@@ -37,7 +37,7 @@ export function parseInstant(text: string): Instant | undefined {
   return Number.isNaN(ms) ? undefined : instantOf(ms, fraction.slice(3))
 }
 
-/** The number of digits after the second that the instant needs; at least 3. */
+/** The number of fractional second digits that the instant needs; at least 3. */
 export function digitCountOf(instant: Instant): number {
   return typeof instant === 'number' ? 3 : 3 + instant.subMsDigits.length
 }
@@ -50,14 +50,14 @@ export function fitsNanoseconds(instant: Instant): boolean {
   return Math.abs(typeof instant === 'number' ? instant : instant.ms) <= NANOSECONDS_MS_MAX
 }
 
-/** Milliseconds, microseconds or nanoseconds since 1970. */
+/** Returns the instant in milliseconds, microseconds or nanoseconds since 1970, for precision 3, 6 or 9. */
 export function instantUnits(instant: Instant, precision: TimePrecision): bigint {
   const { ms, subMsDigits } = typeof instant === 'number' ? { ms: instant, subMsDigits: '' } : instant
   const digitCount = precision - 3
   return BigInt(ms) * 10n ** BigInt(digitCount) + BigInt(subMsDigits.slice(0, digitCount).padEnd(digitCount, '0'))
 }
 
-/** RFC 3339 in UTC, with the digits after the second in groups of three. Null beyond the range of a Date. */
+/** Formats as RFC 3339 in UTC, with a multiple of three fractional digits. Returns null beyond the range of a Date. */
 export function instantText(instant: Instant): string | null {
   if (typeof instant === 'number') return Math.abs(instant) <= DATE_MS_MAX ? new Date(instant).toISOString() : null
   const { ms, subMsDigits } = instant

@@ -21,17 +21,17 @@ export function jsonStringBytesMax(length: number): number {
 }
 
 /**
- * Writes at `position`.
+ * Writes `bytes` as a JSON string into `chunk` at `position`.
  * @returns the position after the string, or -1 when `bytes` are not UTF-8.
  */
 export function writeJsonString(chunk: Buffer, position: number, bytes: Buffer): number {
   const { length } = bytes
   let at = position
-  let seen = 0
+  let seenBits = 0
   chunk[at++] = QUOTE
   for (let index = 0; index < length; index++) {
     const byte = bytes[index]!
-    seen |= byte
+    seenBits |= byte
     if (byte === QUOTE || byte === BACKSLASH) {
       chunk[at++] = BACKSLASH
       chunk[at++] = byte
@@ -39,7 +39,7 @@ export function writeJsonString(chunk: Buffer, position: number, bytes: Buffer):
     else at = writeControl(chunk, at, byte)
   }
   chunk[at++] = QUOTE
-  return seen >= 0x80 && !isUtf8(bytes) ? -1 : at
+  return seenBits >= 0x80 && !isUtf8(bytes) ? -1 : at
 }
 
 function writeControl(chunk: Buffer, position: number, byte: number): number {

@@ -5,16 +5,17 @@
 import type { TopicPartition } from '@stratalog/proto'
 
 /**
+ * Why a value is a misfit:
  * - `no-column`: the field has no column, because no record of the sample had it;
  * - `type`: the column's type does not hold the value;
- * - `precision`: a time has more digits than its column, which holds it truncated;
+ * - `precision`: a time has more digits than its column, so it is stored truncated;
  * - `no-object`: the value is not a JSON object, so that it has no fields;
- * - `repeated`: the value has the field, or a name inside it, more than once, and the column holds the last;
+ * - `repeated`: the field's name, or a name inside the field, occurs more than once, and only the last value is stored;
  * - `not-utf8`: a key or a value is binary (invalid UTF-8, or with NUL), and is written in base64.
  */
 export type MisfitReason = 'no-column' | 'type' | 'precision' | 'no-object' | 'repeated' | 'not-utf8'
 
-/** Values of one field with the same reason. Plain JSON. */
+/** The misfits of one field that have the same reason. Plain JSON. */
 export interface Misfit {
   readonly reason: MisfitReason
   /**
@@ -30,11 +31,11 @@ export interface Misfit {
   readonly detail: string
 }
 
-const NAMES_MAX = 100
+const NAMED_FIELDS_MAX = 100
 
 export class MisfitLog {
   readonly #topicPartition: TopicPartition
-  readonly #found = new Map<string, Misfit>()
+  readonly #entries = new Map<string, Misfit>()
 
   constructor({ topic, partition }: TopicPartition) {
     this.#topicPartition = { topic, partition }
@@ -42,12 +43,12 @@ export class MisfitLog {
 
   /** The entries: at most 100 named fields, plus one entry per reason for all other fields. */
   get all(): readonly Misfit[] {
-    return [...this.#found.values()]
+    return [...this.#entries.values()]
   }
 
   /** @param detail is called for the first value of each field and reason. */
   add(reason: MisfitReason, field: string | null, offset: number, detail: () => string): void {
-    addTo(this.#found, reason, field, 1, (name) => {
+    addTo(this.#entries, reason, field, 1, (name) => {
       return { reason, field: name, count: 1, ...this.#topicPartition, firstOffset: offset, detail: detail() }
     })
   }
@@ -64,18 +65,21 @@ export function mergeMisfits(lists: Iterable<readonly Misfit[]>): Misfit[] {
   return [...merged.values()]
 }
 
-/** @param first creates the entry. Its `field` is null once the limit of named fields is reached. */
+/**
+ * Adds `count` to the entry for the field and reason.
+ * @param createEntry called if there is no entry yet. Its `field` is null once the limit of named fields is reached.
+ */
 function addTo(
-  found: Map<string, Misfit>,
+  entries: Map<string, Misfit>,
   reason: MisfitReason,
   field: string | null,
   count: number,
-  first: (field: string | null) => Misfit,
+  createEntry: (field: string | null) => Misfit,
 ): void {
-  const name = found.has(keyOf(reason, field)) || found.size < NAMES_MAX ? field : null
+  const name = entries.has(keyOf(reason, field)) || entries.size < NAMED_FIELDS_MAX ? field : null
   const key = keyOf(reason, name)
-  const before = found.get(key)
-  found.set(key, before === undefined ? first(name) : { ...before, count: before.count + count })
+  const before = entries.get(key)
+  entries.set(key, before === undefined ? createEntry(name) : { ...before, count: before.count + count })
 }
 
 function keyOf(reason: MisfitReason, field: string | null): string {

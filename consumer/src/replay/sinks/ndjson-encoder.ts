@@ -17,7 +17,7 @@ import { NdjsonFields } from './ndjson-fields.ts'
 import { type ByteTarget, ChunkBuffer, type RecordEncoder } from './record-encoder.ts'
 
 /** Maximum bytes of a line in addition to key, value and headers. */
-const FRAME_BYTES = 160
+const LINE_OVERHEAD_BYTES = 160
 
 export class NdjsonEncoder implements RecordEncoder {
   readonly #out: ChunkBuffer
@@ -55,9 +55,9 @@ export class NdjsonEncoder implements RecordEncoder {
       else this.#out.appendText(`${text}\n`)
       return rejectReason
     }
-    const fault = this.#embedsJson && value !== null ? jsonErrorOf(value) : null
-    if (fault !== null) this.#misfits.add('no-object', null, record.offset, () => fault)
-    this.#writeLine(record, value, fault === null)
+    const jsonError = this.#embedsJson && value !== null ? jsonErrorOf(value) : null
+    if (jsonError !== null) this.#misfits.add('no-object', null, record.offset, () => jsonError)
+    this.#writeLine(record, value, jsonError === null)
     return null
   }
 
@@ -71,7 +71,7 @@ export class NdjsonEncoder implements RecordEncoder {
     const headers = headersCell(record.headers)
     const bytes =
       this.#prefix.length +
-      FRAME_BYTES +
+      LINE_OVERHEAD_BYTES +
       jsonStringBytesMax(key?.length ?? 0) +
       jsonStringBytesMax(value?.length ?? 0) +
       (headers?.length ?? 0) * 3

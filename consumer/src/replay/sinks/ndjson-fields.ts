@@ -10,7 +10,7 @@ export class NdjsonFields {
   readonly shaper: RowShaper
   /** The `"name":` prefix of each column. */
   readonly #prefixes: readonly string[]
-  readonly #hasRest: boolean
+  readonly #hasRestColumn: boolean
 
   constructor(schema: OutputSchema, topicPartition: TopicPartition) {
     // Treat `string` columns as `json`. `string` is the default type and accepts any value, and JSON output need not
@@ -20,7 +20,7 @@ export class NdjsonFields {
     )
     this.shaper = new RowShaper({ ...schema, fields, place: false }, topicPartition)
     this.#prefixes = this.shaper.columns.map(({ name }) => `${JSON.stringify(name)}:`)
-    this.#hasRest = this.shaper.columns[0] === REST_COLUMN
+    this.#hasRestColumn = this.shaper.columns[0] === REST_COLUMN
   }
 
   /**
@@ -31,7 +31,7 @@ export class NdjsonFields {
     const rejectReason = this.shaper.shape(record)
     const { row, columns } = this.shaper
     const members = row.map((cell, index) => this.#prefixes[index] + jsonOf(cell, columns[index]!.type))
-    if (this.#hasRest && row[0] === null) members.shift()
+    if (this.#hasRestColumn && row[0] === null) members.shift()
     return { text: `{${members.join(',')}}`, rejectReason }
   }
 }

@@ -26,18 +26,18 @@ const COMPRESSORS = {
   ZSTD: (bytes: Uint8Array): Uint8Array => nodeZstd().zstdCompressSync(bytes),
 }
 
-/** Errors: UNSUPPORTED_FORMAT when the optional package is not installed. */
+/** Returns a factory for Parquet encoders. Errors: UNSUPPORTED_FORMAT if the optional package is not installed. */
 export async function loadParquet(): Promise<
   (target: ByteTarget, schema: OutputSchema, topicPartition: TopicPartition, codec: ParquetCodec) => RecordEncoder
 > {
   const parquet = await loadFormatPackage('parquet', 'hyparquet-writer', () => import('hyparquet-writer'))
   return (target, schema, topicPartition, codec) => {
     const shaper = new RowShaper(schema, topicPartition, 3)
-    return new ColumnarEncoder(shaper, new RowGroups(parquet, target, shaper.columns, codec))
+    return new ColumnarEncoder(shaper, new ParquetRowGroupWriter(parquet, target, shaper.columns, codec))
   }
 }
 
-class RowGroups implements RowGroupWriter {
+class ParquetRowGroupWriter implements RowGroupWriter {
   readonly #columns: readonly Column[]
   readonly #schema: SchemaElement[]
   readonly #writer: ParquetWriter

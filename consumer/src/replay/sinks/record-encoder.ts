@@ -21,7 +21,7 @@ export interface RecordEncoder {
 }
 
 export interface ByteTarget {
-  /** `bytes` may be reused once this returns. Errors: those of the target's storage, such as ENOSPC. */
+  /** `bytes` may be reused once this returns. Errors: any error of the target's storage, such as ENOSPC. */
   write(bytes: Uint8Array): void
 }
 

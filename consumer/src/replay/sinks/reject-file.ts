@@ -10,7 +10,7 @@ import type { SplitFile, WrittenFile } from './split-file.ts'
 export class RejectFile {
   readonly #topicPartition: TopicPartition
   readonly #create: () => SplitFile
-  #open: { readonly file: SplitFile; readonly out: ChunkBuffer } | null = null
+  #output: { readonly file: SplitFile; readonly out: ChunkBuffer } | null = null
 
   constructor(topicPartition: TopicPartition, create: () => SplitFile) {
     this.#topicPartition = topicPartition
@@ -19,9 +19,9 @@ export class RejectFile {
 
   /** Errors: OUTPUT_FAILED. */
   add(record: LogRecord, reason: string): void {
-    if (this.#open === null) {
+    if (this.#output === null) {
       const file = this.#create()
-      this.#open = { file, out: new ChunkBuffer(file) }
+      this.#output = { file, out: new ChunkBuffer(file) }
     }
     const { topic, partition } = this.#topicPartition
     const { offset, timestamp, key, value, headers } = record
@@ -37,17 +37,17 @@ export class RejectFile {
         ? {}
         : { headers: headers.map((header) => ({ key: header.key, ...bytesAsJson('value', header.value) })) }),
     }
-    this.#open.out.appendText(`${JSON.stringify(line)}\n`)
+    this.#output.out.appendText(`${JSON.stringify(line)}\n`)
   }
 
-  /** @returns null when all records fitted. Errors: OUTPUT_FAILED. */
+  /** Completes the file and returns it; null if no record was rejected. Errors: OUTPUT_FAILED. */
   commit(): WrittenFile | null {
-    if (this.#open === null) return null
-    this.#open.out.flush()
-    return this.#open.file.commit()
+    if (this.#output === null) return null
+    this.#output.out.flush()
+    return this.#output.file.commit()
   }
 
   discard(): void {
-    this.#open?.file.discard()
+    this.#output?.file.discard()
   }
 }

@@ -20,17 +20,17 @@ export function repeatedMembers(
   bytes: Buffer,
   parsed: Readonly<Record<string, unknown>>,
 ): readonly JsonMember[] | null {
-  if (memberCountMax(bytes) === nameCount(parsed)) return null
+  if (memberCountMax(bytes) === parsedMemberCount(parsed)) return null
   const members = jsonMembers(bytes.toString('utf8'))
   const counts = new Map<string, number>()
   for (const { name } of members) counts.set(name, (counts.get(name) ?? 0) + 1)
-  const repeated = members.filter(({ name, text }) => counts.get(name) !== 1 || repeatsInside(text))
+  const repeated = members.filter(({ name, text }) => counts.get(name) !== 1 || containsDuplicateName(text))
   return repeated.length === 0 ? null : repeated
 }
 
-function repeatsInside(text: string): boolean {
+function containsDuplicateName(text: string): boolean {
   if (!text.includes('{')) return false
-  return memberCount(text) !== nameCount(parseVerbatim(text))
+  return memberCount(text) !== parsedMemberCount(parseVerbatim(text))
 }
 
 /**
@@ -60,17 +60,17 @@ function memberCount(text: string): number {
 }
 
 /** The number of members of all objects in a parsed value. */
-function nameCount(value: unknown): number {
+function parsedMemberCount(value: unknown): number {
   let count = 0
-  const left = [value]
-  for (let next = left.pop(); next !== undefined; next = left.pop()) {
+  const stack = [value]
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     let inner: readonly unknown[] = []
     if (Array.isArray(next)) inner = next
     else if (isJsonObject(next)) {
       inner = Object.values(next)
       count += inner.length
     }
-    for (const each of inner) if (typeof each === 'object' && each !== null) left.push(each)
+    for (const each of inner) if (typeof each === 'object' && each !== null) stack.push(each)
   }
   return count
 }

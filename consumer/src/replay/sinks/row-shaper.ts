@@ -14,12 +14,12 @@ import { MisfitLog } from './misfits.ts'
 import { repeatedMembers } from './repeated-names.ts'
 
 /** The JSON texts of the fields that did not fully fit a column, by name. A duplicated field has several texts. */
-type Rest = Map<string, readonly string[]>
+type OverflowFields = Map<string, readonly string[]>
 
 type JsonObject = Readonly<Record<string, unknown>>
 
-/** Parsing and writing JSON are recursive, so deeply nested values overflow the stack. */
-const TOO_DEEP = 'the value is nested too deeply to be parsed'
+/** The reason that is reported if a value overflows the stack. Parsing and writing JSON are recursive. */
+const TOO_DEEP_REASON = 'the value is nested too deeply to be parsed'
 
 export class RowShaper {
   readonly columns: readonly Column[]
@@ -36,13 +36,13 @@ export class RowShaper {
   /** Chosen fields that no record has had so far. */
   readonly #absent: Set<string>
   /** Fields of the last record without a column; the map is reused for the next record. */
-  readonly #rest: Rest = new Map()
+  readonly #overflow: OverflowFields = new Map()
 
   /** @param precision the precision of timestamp columns that specify none; undefined = keep all digits. */
-  constructor(schema: OutputSchema, place: TopicPartition, precision?: TimePrecision) {
+  constructor(schema: OutputSchema, topicPartition: TopicPartition, precision?: TimePrecision) {
     this.#schema = schema
-    this.#partition = place.partition
-    this.misfits = new MisfitLog(place)
+    this.#partition = topicPartition.partition
+    this.misfits = new MisfitLog(topicPartition)
     this.columns = columnsOf(schema).map((column) =>
       column.type === 'timestamp' && precision !== undefined
         ? { ...column, precision: column.precision ?? precision }
@@ -64,7 +64,7 @@ export class RowShaper {
   }
 
   /**
-   * Fills `row`.
+   * Fills `row` with the record's cells.
    * @returns null, or a description of the part of the record that fits no column.
    */
   shape(record: LogRecord): string | null {
@@ -87,7 +87,7 @@ export class RowShaper {
   #shapeJson(record: LogRecord): string | null {
     const { row } = this
     const { offset } = record
-    const isWithRest = this.#schema.rest === true
+    const hasRestColumn = this.#schema.rest === true
     if (this.#schema.place) {
       row[0] = this.#partition
       row[1] = offset
@@ -95,41 +95,41 @@ export class RowShaper {
       row[3] = this.#textOf('key', record.key, offset)
       row[4] = headersCell(record.headers)
     }
-    const object = objectIn(record.value)
+    const object = parseObject(record.value)
     if (typeof object === 'string') return this.#shapeNonObject(record, object)
-    let rest: Rest
+    let overflow: OverflowFields
     try {
-      rest = this.#shapeFields(object, record)
+      overflow = this.#shapeFields(object, record)
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
-      return this.#shapeNonObject(record, TOO_DEEP)
+      return this.#shapeNonObject(record, TOO_DEEP_REASON)
     }
-    if (isWithRest) row[this.#fieldStart - 1] = rest.size === 0 ? null : restText(rest)
-    return isWithRest || rest.size === 0 ? null : this.#rejectReasonOf(rest, object)
+    if (hasRestColumn) row[this.#fieldStart - 1] = overflow.size === 0 ? null : restColumnText(overflow)
+    return hasRestColumn || overflow.size === 0 ? null : this.#rejectReasonOf(overflow, object)
   }
 
   /**
    * Fills the row of a value without fields.
-   * @param reason why it has none.
+   * @param reason why the value has no fields.
    */
   #shapeNonObject({ value, offset }: LogRecord, reason: string): string | null {
     const { row } = this
-    const isWithRest = this.#schema.rest === true
+    const hasRestColumn = this.#schema.rest === true
     row.fill(null, this.#fieldStart)
     // A tombstone has no fields to lose; `null` distinguishes it from an empty object.
     if (value === null) {
-      if (isWithRest) row[this.#fieldStart - 1] = 'null'
+      if (hasRestColumn) row[this.#fieldStart - 1] = 'null'
       return null
     }
     this.misfits.add('no-object', null, offset, () => reason)
-    if (isWithRest) row[this.#fieldStart - 1] = JSON.stringify(textCell(value).toString())
-    return isWithRest ? null : reason
+    if (hasRestColumn) row[this.#fieldStart - 1] = JSON.stringify(textCell(value).toString())
+    return hasRestColumn ? null : reason
   }
 
-  #shapeFields(object: JsonObject, { value: bytes, offset }: LogRecord): Rest {
+  #shapeFields(object: JsonObject, { value: bytes, offset }: LogRecord): OverflowFields {
     const { columns, row } = this
-    const rest = this.#rest
-    rest.clear()
+    const overflow = this.#overflow
+    overflow.clear()
     let presentCount = 0
     for (let index = this.#fieldStart; index < columns.length; index++) {
       const column = columns[index]!
@@ -144,7 +144,7 @@ export class RowShaper {
       row[index] = cell ?? null
       if (cell !== undefined && cell === exact) continue
       this.misfits.add(cell === undefined ? 'type' : 'precision', name, offset, () => describeMismatch(column, value))
-      rest.set(name, [JSON.stringify(value)])
+      overflow.set(name, [JSON.stringify(value)])
     }
     const names = this.#schema.chosen === true ? [] : Object.keys(object)
     if (names.length !== presentCount) {
@@ -156,19 +156,19 @@ export class RowShaper {
           offset,
           () => 'it was not in the sample from which the columns were inferred',
         )
-        rest.set(name, [JSON.stringify(object[name])])
+        overflow.set(name, [JSON.stringify(object[name])])
       }
     }
-    this.#addRepeated(rest, repeatedMembers(bytes!, object) ?? [], offset)
-    return rest
+    this.#addRepeated(overflow, repeatedMembers(bytes!, object) ?? [], offset)
+    return overflow
   }
 
-  #addRepeated(rest: Rest, members: readonly JsonMember[], offset: number): void {
+  #addRepeated(overflow: OverflowFields, members: readonly JsonMember[], offset: number): void {
     const wanted = this.#schema.chosen === true ? members.filter(({ name }) => this.#isChosen(name)) : members
     for (const name of new Set(wanted.map((member) => member.name))) {
       this.misfits.add('repeated', name, offset, () => 'the column holds the last value')
       const texts = wanted.filter((member) => member.name === name).map(({ text }) => text)
-      rest.set(name, texts)
+      overflow.set(name, texts)
     }
   }
 
@@ -178,16 +178,16 @@ export class RowShaper {
   }
 
   /** Describes the first field that no column holds in full. */
-  #rejectReasonOf(rest: Rest, object: JsonObject): string {
-    const [name = ''] = rest.keys()
-    const repeated = `field ${name}, or a name inside it, is there more than once`
+  #rejectReasonOf(overflow: OverflowFields, object: JsonObject): string {
+    const [name = ''] = overflow.keys()
+    const repeatedReason = `field ${name}, or a name inside it, is there more than once`
     const index = this.#schema.fields.findIndex((each) => (each.field ?? each.name) === name)
-    if (index < 0) return this.#schema.chosen === true ? repeated : `field ${name} is not in the schema`
+    if (index < 0) return this.#schema.chosen === true ? repeatedReason : `field ${name} is not in the schema`
     const column = this.columns[this.#fieldStart + index]!
     const value = this.#readers[index]!(object)
     const exact = fieldCell(column.type, value)
     return exact !== undefined && withPrecision(column, exact) === exact
-      ? repeated
+      ? repeatedReason
       : `field ${name} is ${describeMismatch(column, value)}`
   }
 
@@ -211,20 +211,20 @@ function withPrecision({ precision }: Column, cell: Cell | undefined): Cell | un
   return digitCountOf(instant) <= precision ? instant : truncateInstant(instant, precision)
 }
 
-function restText(rest: Rest): string {
+function restColumnText(rest: OverflowFields): string {
   const members = [...rest].flatMap(([name, texts]) => texts.map((text) => `${JSON.stringify(name)}:${text}`))
   return `{${members.join(',')}}`
 }
 
-/** The object that a value holds as JSON, or why it holds none. */
-function objectIn(value: Buffer | null): JsonObject | string {
+/** Parses a value as a JSON object. If that fails, returns the reason as a string. */
+function parseObject(value: Buffer | null): JsonObject | string {
   if (value === null) return 'the value is null (a tombstone)'
   if (!isUtf8(value)) return 'the value is not UTF-8'
   try {
     const parsed = parseVerbatim(value.toString('utf8'))
     return isJsonObject(parsed) ? parsed : 'the value is JSON, but not an object'
   } catch (error) {
-    if (error instanceof RangeError) return TOO_DEEP
+    if (error instanceof RangeError) return TOO_DEEP_REASON
     return `the value is not JSON: ${messageOf(error)}`
   }
 }

@@ -5,18 +5,18 @@
  * - `json` if the field is an array or object in any record.
  */
 import type { Column, ColumnType } from './columns.ts'
-import { doubleOf, int64Of, isJsonObject, keptNumber } from './exact-json.ts'
+import { doubleOf, int64Of, isJsonObject, rawNumberText } from './exact-json.ts'
 
 /** Maximum number of columns, because every record may have different keys. `_rest` holds the other fields. */
-export const FOUND_FIELDS_MAX = 1_000
+export const INFERRED_FIELDS_MAX = 1_000
 
 export class SchemaInference {
   /** Type of each field, in the order in which the fields appeared; null = only null values so far. */
   readonly #types = new Map<string, ColumnType | null>()
-  /** Fields with an integer that a double does not hold. */
-  readonly #beyondDouble = new Set<string>()
+  /** Fields that had a number that a double cannot represent exactly. */
+  readonly #fieldsExceedingDouble = new Set<string>()
   objectCount = 0
-  /** Values that are not objects. */
+  /** The number of sampled values that are not JSON objects. */
   otherCount = 0
 
   /** @param value parsed JSON, or undefined if the value is not JSON. */
@@ -27,13 +27,13 @@ export class SchemaInference {
     }
     this.objectCount++
     for (const name of Object.keys(value)) {
-      const before = this.#types.get(name)
-      if (before === undefined && this.#types.size === FOUND_FIELDS_MAX) continue
+      const previousType = this.#types.get(name)
+      if (previousType === undefined && this.#types.size === INFERRED_FIELDS_MAX) continue
       const field = value[name]
-      const number = keptNumber(field)
-      if (number !== null && doubleOf(number) === null) this.#beyondDouble.add(name)
-      if (field === null) this.#types.set(name, before ?? null)
-      else this.#types.set(name, merge(before ?? null, typeOf(field), this.#beyondDouble.has(name)))
+      const number = rawNumberText(field)
+      if (number !== null && doubleOf(number) === null) this.#fieldsExceedingDouble.add(name)
+      if (field === null) this.#types.set(name, previousType ?? null)
+      else this.#types.set(name, merge(previousType ?? null, typeOf(field), this.#fieldsExceedingDouble.has(name)))
     }
   }
 
@@ -45,7 +45,7 @@ export class SchemaInference {
 function typeOf(value: unknown): ColumnType {
   if (typeof value === 'string') return 'string'
   if (typeof value === 'boolean') return 'boolean'
-  const number = typeof value === 'number' ? value : keptNumber(value)
+  const number = typeof value === 'number' ? value : rawNumberText(value)
   if (number === null) return 'json'
   // A number that was written with a decimal point or an exponent is not treated as an integer.
   if (typeof number === 'number' ? Number.isSafeInteger(number) : /^-?\d+$/.test(number)) {
@@ -54,9 +54,9 @@ function typeOf(value: unknown): ColumnType {
   return doubleOf(number) === null ? 'string' : 'double'
 }
 
-function merge(before: ColumnType | null, type: ColumnType, beyondDouble: boolean): ColumnType {
-  if (before === null || before === type) return type
-  if (before === 'json' || type === 'json') return 'json'
+function merge(previousType: ColumnType | null, type: ColumnType, exceedsDouble: boolean): ColumnType {
+  if (previousType === null || previousType === type) return type
+  if (previousType === 'json' || type === 'json') return 'json'
   const isNumeric = (each: ColumnType): boolean => each === 'int64' || each === 'double'
-  return isNumeric(before) && isNumeric(type) && !beyondDouble ? 'double' : 'string'
+  return isNumeric(previousType) && isNumeric(type) && !exceedsDouble ? 'double' : 'string'
 }

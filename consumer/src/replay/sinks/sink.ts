@@ -4,6 +4,7 @@ import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
 import type { Column, ColumnsMode } from './columns.ts'
 import type { FileCompression, FileFormat } from './file-format.ts'
 
+/** The format, compression and columns of an output. */
 export interface FormOptions {
   readonly format: FileFormat
   /** Default: zstd for Parquet, none for the others. */
@@ -40,7 +41,7 @@ export interface FileSink extends FormOptions {
   readonly dir: string
 }
 
-/** Text (NDJSON or CSV) in order within each partition. */
+/** Receives the records as one stream of text (NDJSON or CSV), in order within each partition. */
 export interface TextSink extends FormOptions {
   readonly kind: 'text'
   /** Receives the next bytes. The next call waits for the returned promise. */
@@ -71,7 +72,7 @@ export interface RecordSinkContext {
   readonly manifest: ReplayManifest
   /** Whether an earlier run began this replay, even if it finished no split. */
   readonly isResumed: boolean
-  /** Splits of earlier runs in the order in which they were done, with what `splitDone` returned. */
+  /** The splits that earlier runs finished, in order of completion, each with the result of `splitDone`. */
   readonly doneSplits: readonly { readonly splitId: string; readonly sinkState: unknown }[]
 }
 
@@ -81,7 +82,7 @@ export interface RecordSinkContext {
  */
 export interface ModuleSink {
   readonly kind: 'module'
-  /** `file:` URL, or what `import()` accepts. */
+  /** The module's `file:` URL, or any other specifier that `import()` accepts. */
   readonly url: string
   /** Plain data for `openSplit`. */
   readonly options?: unknown

@@ -16,7 +16,7 @@ export interface WrittenFile {
   /** Relative to the output directory, with `/` as the separator. */
   readonly path: string
   readonly bytes: number
-  /** In hexadecimal. */
+  /** The hash of the file's content, in hexadecimal. */
   readonly sha256: string
 }
 
@@ -28,7 +28,7 @@ export class SplitFile implements ByteTarget {
   #fd: number | null
   #bytes = 0
 
-  /** @param relativePath in `directory`, with `/`. Errors: OUTPUT_FAILED. */
+  /** @param relativePath relative to `directory`, with `/` as the separator. Errors: OUTPUT_FAILED. */
   constructor(files: OutputFiles, directory: string, relativePath: string) {
     this.#files = files
     this.#relativePath = relativePath
@@ -52,7 +52,7 @@ export class SplitFile implements ByteTarget {
     this.#bytes += bytes.length
   }
 
-  /** Once this returns, the file has its name and survives a power loss. Errors: OUTPUT_FAILED. */
+  /** Once this returns, the file has its final name and survives a power loss. Errors: OUTPUT_FAILED. */
   commit(): WrittenFile {
     const fd = this.#fd
     invariant(fd !== null, 'a file is committed once')

@@ -8,24 +8,24 @@ export const BYTE_ORDER_MARK = '\ufeff'
 
 /** Matches text that starts a formula, including the full-width characters of East Asian keyboards. */
 const FORMULA = /^[\s\ufeff]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r]/
-/** A number that is shown as it is written. */
+/** Matches a decimal number without a plus sign, leading zeros or an exponent. */
 const PLAIN_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/
 /** Matches text that a spreadsheet would parse as a number and show without its zeros, sign or exponent. */
 const CHANGED_NUMBER = /^[+-]?(?:0\d+|\d+(?:\.\d*)?[eE][+-]?\d+|\d*\.\d*0|\.\d+)$/
-/** Digits of a number that a spreadsheet keeps. */
+/** The number of significant digits that a spreadsheet keeps. */
 const DIGITS_MAX = 15
 
 export function spreadsheetText(text: string): string {
-  if (PLAIN_NUMBER.test(text)) return hasManyDigits(text) || CHANGED_NUMBER.test(text) ? `'${text}` : text
+  if (PLAIN_NUMBER.test(text)) return hasTooManyDigits(text) || CHANGED_NUMBER.test(text) ? `'${text}` : text
   return FORMULA.test(text) || CHANGED_NUMBER.test(text) ? `'${text}` : text
 }
 
 /** Formats a number, with an apostrophe only if it has more digits than a spreadsheet keeps. */
 export function spreadsheetNumber(value: number | bigint | boolean): string {
   const text = String(value)
-  return typeof value !== 'boolean' && Number.isInteger(Number(value)) && hasManyDigits(text) ? `'${text}` : text
+  return typeof value !== 'boolean' && Number.isInteger(Number(value)) && hasTooManyDigits(text) ? `'${text}` : text
 }
 
-function hasManyDigits(text: string): boolean {
+function hasTooManyDigits(text: string): boolean {
   return text.replace(/\D/g, '').replace(/^0+/, '').length > DIGITS_MAX
 }

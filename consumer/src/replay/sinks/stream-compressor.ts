@@ -36,9 +36,9 @@ export class StreamCompressor implements ByteTarget {
     stream.on('error', (error) => this.#fail(error))
   }
 
-  /** Takes a copy of `bytes`. Errors: those of the target, possibly of an earlier call. */
+  /** Queues a copy of `bytes` for compression. Errors: any error of the target, possibly caused by an earlier call. */
   write(bytes: Uint8Array): void {
-    this.#check()
+    this.#throwIfFailed()
     this.#backlogBytes += bytes.length
     this.#stream.write(Buffer.from(bytes), () => {
       this.#backlogBytes -= bytes.length
@@ -48,18 +48,18 @@ export class StreamCompressor implements ByteTarget {
 
   /** Returns null if more can be written, or else a promise that resolves when the thread pool has caught up. */
   waitForCapacity(): Promise<void> | null {
-    this.#check()
+    this.#throwIfFailed()
     if (this.#backlogBytes <= BACKLOG_BYTES_MAX) return null
     return new Promise<void>((resolve) => {
       this.#wake = resolve
-    }).then(() => this.#check())
+    }).then(() => this.#throwIfFailed())
   }
 
   /** Resolves when the target has all bytes. */
   async end(): Promise<void> {
     this.#stream.end()
     await this.#ended
-    this.#check()
+    this.#throwIfFailed()
   }
 
   destroy(): void {
@@ -72,7 +72,7 @@ export class StreamCompressor implements ByteTarget {
     this.#wake()
   }
 
-  #check(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== null) throw this.#failure.error
   }
 }

@@ -6,7 +6,7 @@ import { isText } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { testRandom } from '@stratalog/test-support'
 import * as fc from '@stratalog/test-support/fast-check'
-import { Collected, encodeAll, record } from '../test/sink-records.ts'
+import { CollectingTarget, encodeAll, record } from '../test/sink-records.ts'
 import { type OutputSchema, parseFields } from './columns.ts'
 import { CsvEncoder } from './csv-encoder.ts'
 import { NdjsonEncoder } from './ndjson-encoder.ts'
@@ -189,7 +189,7 @@ test('compressed text is one stream, and a failure of the target is reported', a
     ['gzip', gunzipSync],
     ['zstd', zstdDecompressSync],
   ] as const) {
-    const target = new Collected()
+    const target = new CollectingTarget()
     const compressor = new StreamCompressor(target, compression)
     for (let at = 0; at < text.length; at += 1_000_000) {
       compressor.write(Buffer.from(text.slice(at, at + 1_000_000)))

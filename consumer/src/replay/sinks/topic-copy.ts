@@ -44,7 +44,7 @@ export interface TopicCopyOptions {
   readonly producer: CopyProducer
   /** The destination: a topic that exists, and is empty unless a copy is resumed. */
   readonly topic: string
-  /** Reads the destination: `clusterSource(client)`. */
+  /** A source for reading the destination topic, normally `clusterSource(client)`. */
   readonly destination: ReplaySource
   /**
    * How records are assigned to partitions. With `same`, each record keeps its partition number. With `key`, records
@@ -55,7 +55,7 @@ export interface TopicCopyOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-const OPTIONS: OptionNames<TopicCopyOptions> = {
+const OPTION_NAMES: OptionNames<TopicCopyOptions> = {
   producer: true,
   topic: true,
   destination: true,
@@ -71,14 +71,15 @@ interface CopyState {
 /** Maximum chunks of records in flight. */
 const IN_FLIGHT_MAX = 4
 /** The destination's end offsets must be stable for this long, because records from a killed run may still arrive. */
-const SETTLE_INTERVAL_MS = 500
+const STABLE_INTERVAL_MS = 500
 
 /**
- * Errors: OUTPUT_EXISTS when the destination is not empty at first, INVALID_PARTITIONS when it has too few partitions,
- * CHECKPOINT_MISMATCH when it holds other records than this copy wrote, and those of the producer.
+ * Creates a sink that copies the records to another topic.
+ * Errors: OUTPUT_EXISTS if the destination of a new copy is not empty; INVALID_PARTITIONS if it has too few partitions;
+ * CHECKPOINT_MISMATCH if it holds records that this copy did not write; any error of the producer.
  */
 export function topicCopy(options: TopicCopyOptions): RecordSink {
-  checkOptions('topicCopy', options, OPTIONS)
+  checkOptions('topicCopy', options, OPTION_NAMES)
   return new TopicCopy(options)
 }
 
@@ -87,7 +88,7 @@ class TopicCopy implements RecordSink {
   readonly name: string
   readonly #options: TopicCopyOptions
   readonly #inFlight: Promise<void>[] = []
-  /** End offset of what is acknowledged, by partition of the destination. */
+  /** The end offset of the acknowledged records, by destination partition. */
   readonly #ends = new Map<number, number>()
   /**
    * The records that an earlier run wrote after its last finished split, as 4-byte fingerprints by destination
@@ -105,12 +106,15 @@ class TopicCopy implements RecordSink {
     const { topic, destination, partitioning, signal } = this.#options
     const { partitions, topicId } = await destination.topic(topic, { signal })
     this.#partitionCount = partitions.length
-    const highest = Math.max(-1, ...manifest.topics.flatMap((each) => each.partitions.map((own) => own.partition)))
+    const highest = Math.max(
+      -1,
+      ...manifest.topics.flatMap((each) => each.partitions.map((sourcePartition) => sourcePartition.partition)),
+    )
     if (partitioning === 'same' && highest >= this.#partitionCount) {
       const message = `${topic} has ${this.#partitionCount} partitions; the source has a partition ${highest}`
       throw new StratalogError('INVALID_PARTITIONS', message, { topic })
     }
-    const bounds = await this.#settledBounds(partitions)
+    const bounds = await this.#waitForStableBounds(partitions)
     const state = doneSplits.at(-1)?.sinkState as CopyState | undefined
     for (const [index, partition] of partitions.entries()) {
       const { logStartOffset, visibleEnd: endOffset } = bounds[index]!
@@ -118,9 +122,9 @@ class TopicCopy implements RecordSink {
       this.#ends.set(partition, startOffset)
       const id = splitId(topic, partition, startOffset, endOffset)
       const split = { id, topic, topicId, partition, startOffset, endOffset, bytes: 0, leaderEpoch: null, hosts: [] }
-      const present = endOffset > startOffset ? await this.#readPresent(split) : []
-      if (present.length > 0 && !isResumed) throw notEmpty(topic, partition)
-      this.#writtenFingerprints.set(partition, present)
+      const fingerprints = endOffset > startOffset ? await this.#readFingerprints(split) : []
+      if (fingerprints.length > 0 && !isResumed) throw notEmpty(topic, partition)
+      this.#writtenFingerprints.set(partition, fingerprints)
     }
   }
 
@@ -129,11 +133,12 @@ class TopicCopy implements RecordSink {
     const { topic } = this.#options
     for (const record of records) {
       const partition = this.#partitionOf(record, split.partition)
-      const present = this.#writtenFingerprints.get(partition)?.pop()
-      if (present === undefined) {
+      const writtenFingerprint = this.#writtenFingerprints.get(partition)?.pop()
+      if (writtenFingerprint === undefined) {
         const { key, value, headers, timestamp } = record
         batch.push({ topic, partition, key, value, headers, ...(timestamp < 0 ? {} : { timestamp }) })
-      } else if (present !== fingerprintOf(record)) throw unexpectedRecordError(topic, partition, split, record)
+      } else if (writtenFingerprint !== fingerprintOf(record))
+        throw unexpectedRecordError(topic, partition, split, record)
     }
     if (batch.length === 0) return
     if (this.#inFlight.length >= IN_FLIGHT_MAX) await this.#inFlight.shift()
@@ -173,21 +178,21 @@ class TopicCopy implements RecordSink {
     return key === null ? sourcePartition % this.#partitionCount : partitionForKey(key, this.#partitionCount)
   }
 
-  /** Waits until the ends of the partitions no longer move. */
-  async #settledBounds(partitions: readonly number[]): Promise<SourceBounds[]> {
+  /** Waits until the partitions' end offsets stop changing, and returns their bounds. */
+  async #waitForStableBounds(partitions: readonly number[]): Promise<SourceBounds[]> {
     const { topic, destination, signal } = this.#options
     const topicPartitions = partitions.map((partition) => ({ topic, partition }))
     let before = await destination.bounds(topicPartitions, { signal })
     if (before.every(({ visibleEnd }) => visibleEnd === 0)) return before
     for (;;) {
-      await delay(SETTLE_INTERVAL_MS, signal)
+      await delay(STABLE_INTERVAL_MS, signal)
       const now = await destination.bounds(topicPartitions, { signal })
       if (now.every(({ visibleEnd }, index) => visibleEnd === before[index]!.visibleEnd)) return now
       before = now
     }
   }
 
-  async #readPresent(split: ReplaySplit): Promise<number[]> {
+  async #readFingerprints(split: ReplaySplit): Promise<number[]> {
     const { destination, signal } = this.#options
     const fingerprints: number[] = []
     for await (const batch of readSplit(destination, split, { signal })) {
@@ -199,9 +204,9 @@ class TopicCopy implements RecordSink {
 }
 
 function fingerprintOf({ key, value, timestamp }: LogRecord): number {
-  const ofKey = key === null ? 1 : crc32c(key)
-  const ofValue = value === null ? 2 : crc32c(value)
-  return (Math.imul(ofKey, 31) ^ Math.imul(ofValue, 17) ^ (timestamp % 2 ** 31)) | 0
+  const keyHash = key === null ? 1 : crc32c(key)
+  const valueHash = value === null ? 2 : crc32c(value)
+  return (Math.imul(keyHash, 31) ^ Math.imul(valueHash, 17) ^ (timestamp % 2 ** 31)) | 0
 }
 
 function notEmpty(topic: string, partition: number): StratalogError {

@@ -9,12 +9,11 @@ interface FakeFile {
   synced: Buffer
 }
 
-/** See the file's header. */
 export class FakeFiles implements OutputFiles {
   /** Bytes that may still be written. */
-  roomBytes: number = Number.POSITIVE_INFINITY
+  freeBytes: number = Number.POSITIVE_INFINITY
   readonly #files = new Map<string, FakeFile>()
-  readonly #folders = new Set<string>()
+  readonly #directories = new Set<string>()
   readonly #open = new Map<number, FakeFile>()
   #nextFd = 3
 
@@ -28,39 +27,39 @@ export class FakeFiles implements OutputFiles {
     return this.read(path).toString('utf8')
   }
 
-  /** Puts a file there. */
+  /** Creates a file, already synced, and its directory. */
   put(path: string, content: string | Buffer): void {
     const bytes = Buffer.from(content)
     this.#files.set(path, { bytes, synced: bytes })
     this.makeFolder(path.slice(0, path.lastIndexOf('/')))
   }
 
-  /** Everything that was not synced is gone. */
+  /** Simulates a power loss: discards all data that was not synced. */
   losePower(): void {
     for (const file of this.#files.values()) file.bytes = file.synced
     this.#open.clear()
   }
 
   makeFolder(path: string): void {
-    for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) this.#folders.add(path.slice(0, end))
+    for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) this.#directories.add(path.slice(0, end))
   }
 
   exists(path: string): boolean {
-    return this.#files.has(path) || this.#folders.has(path)
+    return this.#files.has(path) || this.#directories.has(path)
   }
 
   list(path: string): { name: string; isFolder: boolean }[] {
     const inside = (each: string): boolean => each.startsWith(`${path}/`) && !each.slice(path.length + 1).includes('/')
     const entry = (each: string, isFolder: boolean) => ({ name: each.slice(path.length + 1), isFolder })
     return [
-      ...[...this.#folders].filter(inside).map((each) => entry(each, true)),
+      ...[...this.#directories].filter(inside).map((each) => entry(each, true)),
       ...[...this.#files.keys()].filter(inside).map((each) => entry(each, false)),
     ]
   }
 
   read(path: string): Buffer {
     const file = this.#files.get(path)
-    if (file === undefined) throw failure('ENOENT', path)
+    if (file === undefined) throw fileSystemError('ENOENT', path)
     return file.bytes
   }
 
@@ -71,25 +70,25 @@ export class FakeFiles implements OutputFiles {
   create(path: string): number {
     const file = { bytes: Buffer.alloc(0), synced: Buffer.alloc(0) }
     this.#files.set(path, file)
-    return this.#opened(file)
+    return this.#allocateFd(file)
   }
 
   createNew(path: string): number {
-    if (this.#files.has(path)) throw failure('EEXIST', path)
+    if (this.#files.has(path)) throw fileSystemError('EEXIST', path)
     return this.create(path)
   }
 
   openForAppend(path: string): number {
     const file = this.#files.get(path)
-    return file === undefined ? this.create(path) : this.#opened(file)
+    return file === undefined ? this.create(path) : this.#allocateFd(file)
   }
 
   write(fd: number, bytes: Uint8Array): void {
     const file = this.#file(fd)
-    const fitting = bytes.subarray(0, Math.min(bytes.length, this.roomBytes))
-    this.roomBytes -= fitting.length
+    const fitting = bytes.subarray(0, Math.min(bytes.length, this.freeBytes))
+    this.freeBytes -= fitting.length
     file.bytes = Buffer.concat([file.bytes, fitting])
-    if (fitting.length < bytes.length) throw failure('ENOSPC', 'write')
+    if (fitting.length < bytes.length) throw fileSystemError('ENOSPC', 'write')
   }
 
   truncate(fd: number, sizeBytes: number): void {
@@ -106,7 +105,7 @@ export class FakeFiles implements OutputFiles {
 
   rename(from: string, to: string): void {
     const file = this.#files.get(from)
-    if (file === undefined) throw failure('ENOENT', from)
+    if (file === undefined) throw fileSystemError('ENOENT', from)
     this.#files.delete(from)
     this.#files.set(to, file)
   }
@@ -115,18 +114,18 @@ export class FakeFiles implements OutputFiles {
     this.#files.delete(path)
   }
 
-  #opened(file: FakeFile): number {
+  #allocateFd(file: FakeFile): number {
     this.#open.set(this.#nextFd, file)
     return this.#nextFd++
   }
 
   #file(fd: number): FakeFile {
     const file = this.#open.get(fd)
-    if (file === undefined) throw failure('EBADF', String(fd))
+    if (file === undefined) throw fileSystemError('EBADF', String(fd))
     return file
   }
 }
 
-function failure(code: string, what: string): Error {
+function fileSystemError(code: string, what: string): Error {
   return Object.assign(new Error(`${code}: ${what}`), { code })
 }

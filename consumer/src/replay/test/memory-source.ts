@@ -1,14 +1,14 @@
-/** A source of batches in memory for tests of the engine, and splits of it. */
+/** An in-memory replay source, and splits for it, for tests of the replay engine. */
 import { iterateBatches, RecordBatchBuilder, type RecordInput, stampBatch } from '@stratalog/proto/records'
 import { type ReplaySplit, splitId } from '../manifest.ts'
 import type { ReplaySource, SourceChunk, SourceReadOptions } from '../source.ts'
 
-/** Batches by partition, each with its records; they begin at offset 0 and follow one another. */
+/** @param partitions the batches of each partition, as lists of records. Offsets start at 0 and have no gaps. */
 export function memorySource(
   topic: string,
   partitions: readonly (readonly (readonly RecordInput[])[])[],
 ): ReplaySource {
-  const unused = (): never => {
+  const notImplemented = (): never => {
     throw new Error('not in this source')
   }
   const chunks = partitions.map((batches) => {
@@ -22,12 +22,12 @@ export function memorySource(
   return {
     kind: 'folder',
     spec: { kind: 'folder', dir: '', unsafeToLogEnd: false },
-    clusterId: unused,
-    topic: unused,
-    bounds: unused,
-    offsetsForTime: unused,
-    committedOffsets: unused,
-    range: unused,
+    clusterId: notImplemented,
+    topic: notImplemented,
+    bounds: notImplemented,
+    offsetsForTime: notImplemented,
+    committedOffsets: notImplemented,
+    range: notImplemented,
     read: (split: ReplaySplit, options: SourceReadOptions) => read(chunks[split.partition] ?? [], split, options),
     [Symbol.asyncDispose]: () => Promise.resolve(),
   } as ReplaySource

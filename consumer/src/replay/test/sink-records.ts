@@ -1,8 +1,8 @@
-/** Records as encoders get them, and encoders run over them, for tests. */
+/** Test helpers that build records and run an encoder over them. */
 import type { LogRecord } from '@stratalog/proto/records'
 import type { ByteTarget, RecordEncoder } from '../sinks/record-encoder.ts'
 
-/** The fields that a test sets in a record; the rest is empty. */
+/** The fields that a test sets in a record; the other fields are empty. */
 export interface RecordParts {
   readonly offset?: number
   readonly timestamp?: number
@@ -11,14 +11,13 @@ export interface RecordParts {
   readonly headers?: LogRecord['headers']
 }
 
-/** A record. */
 export function record({ offset = 0, timestamp = -1, key = null, value = null, headers = [] }: RecordParts): LogRecord {
   const bytes = (part: string | Buffer | null): Buffer | null => (part === null ? null : Buffer.from(part))
   return { offset, timestamp, key: bytes(key), value: bytes(value), headers }
 }
 
 /** Collects what is written. */
-export class Collected implements ByteTarget {
+export class CollectingTarget implements ByteTarget {
   readonly chunks: Buffer[] = []
 
   get bytes(): Buffer {
@@ -35,11 +34,11 @@ export class Collected implements ByteTarget {
  * @returns the bytes, and the reason for each record that did not fit, by offset.
  */
 export function encodeAll(
-  make: (target: ByteTarget) => RecordEncoder,
+  createEncoder: (target: ByteTarget) => RecordEncoder,
   records: Iterable<LogRecord>,
 ): { bytes: Buffer; reasons: Map<number, string> } {
-  const target = new Collected()
-  const encoder = make(target)
+  const target = new CollectingTarget()
+  const encoder = createEncoder(target)
   const reasons = new Map<number, string>()
   for (const each of records) {
     const reason = encoder.append(each)

@@ -1,4 +1,4 @@
-/** A real broker with topics, and consumers of it: for tests of groups from end to end. */
+/** The fixture of end-to-end group tests: a real broker with topics, and consumers that connect to it. */
 import assert from 'node:assert/strict'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
@@ -25,12 +25,11 @@ export async function numbersIn(client: Client, topic: string, isolation: Isolat
   return values.sort((a, b) => a - b)
 }
 
-/** A member, and how it came by its records. */
+/** A group member with its own client and consumer. */
 export class TestMember {
   readonly client: Client
   readonly consumer: Consumer
   subscription!: GroupSubscription
-  /** `topic-partition`, sorted. */
   readonly log: string[] = []
   readonly seen: ConsumerRecord[] = []
 
@@ -39,17 +38,17 @@ export class TestMember {
     this.consumer = createConsumer(this.client)
   }
 
+  /** The assigned partitions as `topic-partition`, sorted. */
   get owned(): string[] {
     return this.subscription.assignment.map(({ topic, partition }) => `${topic}-${partition}`).sort()
   }
 
-  /** Ends without a word to the coordinator, as a process that is killed. */
+  /** Disconnects without notifying the coordinator, like a process that is killed. */
   async kill(): Promise<void> {
     await this.client.close()
   }
 }
 
-/** See the file's header. */
 export class GroupWorld implements AsyncDisposable {
   readonly broker: TestBroker
   readonly client: Client
@@ -60,7 +59,7 @@ export class GroupWorld implements AsyncDisposable {
     this.client = createClient({ bootstrap: broker.bootstrap })
   }
 
-  /** @param partitionCount of topic `t`; 0 = no topic. */
+  /** @param partitionCount the partition count of topic `t`; 0 = the topic is not created. */
   static async start(
     partitionCount: number,
     heartbeatIntervalMs = 500,
@@ -94,7 +93,7 @@ export class GroupWorld implements AsyncDisposable {
     return member
   }
 
-  /** Writes values, with keys if they are given, to a partition. */
+  /** Writes values to a partition. A record's key is its value up to the first colon. */
   async write(partition: number, values: readonly (number | string)[], topic = 't'): Promise<void> {
     const records = values.map((value) => ({ key: String(value).split(':')[0]!, value: String(value) }))
     const acks = await this.client.admin.produceRecords({ topic, partition, records })

@@ -5,40 +5,44 @@ import { QueueAdminService, QueuesService, StratalogError } from '@stratalog/pro
 import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
-import { BOUNDED, collect, finish, intercept, QueueWorld } from './queue-world.ts'
+import { collect, intercept, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
 const world = new QueueWorld()
 const HOUR_MS = 3_600_000
 
-test('jobs are listed with their state, progress and last error, and are removed by either id', BOUNDED, async () => {
-  await using queue = createQueue<string>(world.client, 'states')
-  await queue.put('taken', { id: 'order 7' })
-  await queue.put('delayed', { backoff: { delayMs: HOUR_MS } })
-  const readyId = await queue.put('ready')
-  const [taken, delayed] = [await queue.take(), await queue.take()]
-  assert.deepEqual([taken.putId, delayed.putId], ['order 7', null])
-  await taken.progress({ page: 3 })
-  await assert.rejects(taken.progress('x'.repeat(4096)), { code: 'INVALID_CONFIG' })
-  await assert.rejects(delayed.retry({ delayMs: -1 }), { code: 'INVALID_CONFIG' })
-  await delayed.retry({ error: new Error('busy') })
-  const jobs = await collect(queue.jobs())
-  assert.deepEqual(
-    jobs.map(({ value, state, attempt, progress, lastError }) => [value, state, attempt, progress, lastError]),
-    [
-      ['taken', 'taken', 1, { page: 3 }, null],
-      ['delayed', 'delayed', 1, null, 'busy'],
-      ['ready', 'ready', 0, null, null],
-    ],
-  )
-  assert.ok(jobs[1]!.retryAt! > Date.now() + HOUR_MS / 2)
-  assert.deepEqual(await collect(queue.jobs({ state: 'ready' })), [await queue.getJob(readyId)])
-  assert.deepEqual(await queue.getJob('order 7'), jobs[0])
-  assert.deepEqual([await queue.removeJob('order 7'), await queue.removeJob(readyId)], [true, true])
-  assert.deepEqual([await queue.getJob(readyId), await queue.removeJob(readyId)], [null, false])
-  await until(() => taken.signal.aborted, 'the loss of the lock')
-})
+test(
+  'jobs are listed with their state, progress and last error, and are removed by either id',
+  WITH_TIMEOUT,
+  async () => {
+    await using queue = createQueue<string>(world.client, 'states')
+    await queue.put('taken', { id: 'order 7' })
+    await queue.put('delayed', { backoff: { delayMs: HOUR_MS } })
+    const readyId = await queue.put('ready')
+    const [taken, delayed] = [await queue.take(), await queue.take()]
+    assert.deepEqual([taken.putId, delayed.putId], ['order 7', null])
+    await taken.progress({ page: 3 })
+    await assert.rejects(taken.progress('x'.repeat(4096)), { code: 'INVALID_CONFIG' })
+    await assert.rejects(delayed.retry({ delayMs: -1 }), { code: 'INVALID_CONFIG' })
+    await delayed.retry({ error: new Error('busy') })
+    const jobs = await collect(queue.jobs())
+    assert.deepEqual(
+      jobs.map(({ value, state, attempt, progress, lastError }) => [value, state, attempt, progress, lastError]),
+      [
+        ['taken', 'taken', 1, { page: 3 }, null],
+        ['delayed', 'delayed', 1, null, 'busy'],
+        ['ready', 'ready', 0, null, null],
+      ],
+    )
+    assert.ok(jobs[1]!.retryAt! > Date.now() + HOUR_MS / 2)
+    assert.deepEqual(await collect(queue.jobs({ state: 'ready' })), [await queue.getJob(readyId)])
+    assert.deepEqual(await queue.getJob('order 7'), jobs[0])
+    assert.deepEqual([await queue.removeJob('order 7'), await queue.removeJob(readyId)], [true, true])
+    assert.deepEqual([await queue.getJob(readyId), await queue.removeJob(readyId)], [null, false])
+    await until(() => taken.signal.aborted, 'the loss of the lock')
+  },
+)
 
-test('a listing has several pages, and includes a job that cannot be read', BOUNDED, async () => {
+test('a listing has several pages, and includes a job that cannot be read', WITH_TIMEOUT, async () => {
   await using queue = createQueue<number>(world.client, 'pages')
   await queue.putMany(range(0, 250))
   await world.client.admin.produceRecords({ topic: 'pages', records: [{ value: 'not JSON' }] })
@@ -50,7 +54,7 @@ test('a listing has several pages, and includes a job that cannot be read', BOUN
   )
 })
 
-test('schedules and delayed jobs are listed separately', BOUNDED, async () => {
+test('schedules and delayed jobs are listed separately', WITH_TIMEOUT, async () => {
   await using queue = createQueue<string>(world.client, 'later')
   const at = new Date(Date.now() + HOUR_MS)
   const id = await queue.put('once', { at, key: 'ann', priority: 'low' })
@@ -66,7 +70,7 @@ test('schedules and delayed jobs are listed separately', BOUNDED, async () => {
   assert.deepEqual([summary?.priorities, summary?.order, summary?.scheduled, summary?.dead], [true, 'put', 2, 0])
 })
 
-test('a group is paused before its first job, and resumed', BOUNDED, async () => {
+test('a group is paused before its first job, and resumed', WITH_TIMEOUT, async () => {
   await using queue = createQueue<string>(world.client, 'paused')
   assert.equal((await queue.pause()).paused, true)
   await queue.put('job')
@@ -74,10 +78,10 @@ test('a group is paused before its first job, and resumed', BOUNDED, async () =>
   const { groups } = (await listQueues(world.client)).find(({ name }) => name === 'paused')!
   assert.deepEqual([groups[0]?.ready, groups[0]?.paused], [1, true])
   await queue.resume()
-  assert.deepEqual(await finish(queue, 1), ['job'])
+  assert.deepEqual(await takeAndAcknowledge(queue, 1), ['job'])
 })
 
-test('bindings and a rate limit are applied when jobs are first taken, and can be changed', BOUNDED, async () => {
+test('bindings and a rate limit are applied when jobs are first taken, and can be changed', WITH_TIMEOUT, async () => {
   const bindings = [{ key: 'orders.eu.*' }, { headers: { region: 'eu' } }]
   const rateLimit = { max: 2, periodMs: HOUR_MS }
   await using queue = createQueue<string>(world.client, 'routed', { group: 'eu', bindings, rateLimit })
@@ -85,15 +89,15 @@ test('bindings and a rate limit are applied when jobs are first taken, and can b
   await queue.put('by key', { key: 'orders.eu.new' })
   await queue.putMany(['by header', 'over the limit'], { headers: { region: 'eu' } })
   assert.deepEqual(await queue.controls(), { paused: false, rateLimit: null, bindings: [] })
-  assert.deepEqual(await finish(queue, 2), ['by key', 'by header'])
+  assert.deepEqual(await takeAndAcknowledge(queue, 2), ['by key', 'by header'])
   assert.equal(await queue.take({ waitMs: 0 }), null)
   assert.deepEqual(await queue.setRateLimit(null), { paused: false, rateLimit: null, bindings })
-  assert.deepEqual(await finish(queue, 1), ['over the limit'])
+  assert.deepEqual(await takeAndAcknowledge(queue, 1), ['over the limit'])
   const anyRegion = [{ headers: { region: null } }]
   assert.deepEqual((await queue.setBindings(anyRegion)).bindings, anyRegion)
   await queue.setBindings([])
   await queue.put('any')
-  assert.deepEqual(await finish(queue, 1), ['any'])
+  assert.deepEqual(await takeAndAcknowledge(queue, 1), ['any'])
 })
 
 async function checkRedrive(queue: Queue<string>): Promise<void> {
@@ -115,12 +119,12 @@ async function checkRedrive(queue: Queue<string>): Promise<void> {
   assert.equal(await queue.dead.count(), 0)
 }
 
-test('redrive keeps the priority and does not expire again', BOUNDED, async () => {
+test('redrive keeps the priority and does not expire again', WITH_TIMEOUT, async () => {
   await using queue = createQueue<string>(world.client, 'redriven')
   await checkRedrive(queue)
 })
 
-test('so does the redrive in the client, for brokers that lack the call', BOUNDED, async () => {
+test('so does the redrive in the client, for brokers that lack the call', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   const refusal = new StratalogError('INVALID_REQUEST', 'not offered', { metadata: { unsupported: 'true' } })
   intercept(client, QueueAdminService.redriveJobs, () => Promise.reject(refusal))
@@ -128,7 +132,7 @@ test('so does the redrive in the client, for brokers that lack the call', BOUNDE
   await checkRedrive(queue)
 })
 
-test('features of level 3 fail clearly below it, and work as soon as it is raised', BOUNDED, async () => {
+test('features of level 3 fail clearly below it, and work as soon as it is raised', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   let featureLevel = 2
   intercept(client, QueuesService.createQueue, async (call) =>

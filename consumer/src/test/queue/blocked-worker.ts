@@ -6,25 +6,25 @@ export interface BlockedWork {
   readonly bootstrap: string
   readonly queue: string
   readonly lockMs: number
-  /** The handler blocks until its first number is not 0. */
+  /** The handler blocks until element 0 of this array is no longer 0. */
   readonly gate: Int32Array
 }
 
 /**
- * Does one job.
- * @returns its attempt.
+ * Processes one job.
+ * @returns the job's attempt number.
  */
 export async function workBlocked({ bootstrap, queue: name, lockMs, gate }: BlockedWork): Promise<number> {
   await using queue = createQueue<string>({ bootstrap, logger: SILENT_LOGGER }, name, { lockMs })
   const stop = new AbortController()
-  let done = 0
+  let lastAttempt = 0
   await queue.run({
     signal: stop.signal,
     handler: ({ attempt }) => {
       Atomics.wait(gate, 0, 0)
-      done = attempt
+      lastAttempt = attempt
       stop.abort()
     },
   })
-  return done
+  return lastAttempt
 }

@@ -4,12 +4,12 @@ import { test } from 'node:test'
 import { withResolvers } from '@stratalog/proto'
 import { NEVER_MS, until } from '@stratalog/test-support'
 import { createQueue, type Job } from '../../index.ts'
-import { BOUNDED, collect, finish, QueueWorld } from './queue-world.ts'
+import { collect, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
 const world = new QueueWorld()
 const CLOSED = { code: 'CLIENT_CLOSED' }
 
-test('close stops a worker at any point of its start, without using an attempt', BOUNDED, async () => {
+test('close stops a worker at any point of its start, without using an attempt', WITH_TIMEOUT, async () => {
   await using other = createQueue<string>(world.client, 'starting')
   await other.put('job')
   let isHandled = false
@@ -29,14 +29,14 @@ test('close stops a worker at any point of its start, without using an attempt',
   }
 })
 
-test('a worker whose client is closed while it starts ends without an error', BOUNDED, async () => {
+test('a worker whose client is closed while it starts ends without an error', WITH_TIMEOUT, async () => {
   const client = world.newClient()
   const queue = createQueue(client, 'starting')
   await Promise.all([queue.run({ handler: () => {} }), client.close()])
   await assert.rejects(queue.run({ handler: () => {} }), CLOSED)
 })
 
-test('close waits for handlers, which may still put jobs, and for puts in flight', BOUNDED, async () => {
+test('close waits for handlers, which may still put jobs, and for puts in flight', WITH_TIMEOUT, async () => {
   const queue = createQueue<string>(world.client, 'draining')
   await queue.put('first')
   const [started, release] = [withResolvers<void>(), withResolvers<void>()]
@@ -57,10 +57,10 @@ test('close waits for handlers, which may still put jobs, and for puts in flight
   await fresh.close()
   await Promise.all(puts)
   await using reader = createQueue<string>(world.client, 'draining')
-  assert.deepEqual(await finish(reader, 4), ['follow-up', 'a', 'b', 'c'])
+  assert.deepEqual(await takeAndAcknowledge(reader, 4), ['follow-up', 'a', 'b', 'c'])
 })
 
-test('close in a handler or in onError does not wait for its caller, whose result counts', BOUNDED, async () => {
+test('close in a handler or in onError does not wait for its caller, whose result counts', WITH_TIMEOUT, async () => {
   await using other = createQueue<string>(world.client, 'within')
   await other.putMany(['done', 'failed', 'left'])
   const first = createQueue(world.client, 'within', { closeTimeoutMs: NEVER_MS })
@@ -78,7 +78,7 @@ test('close in a handler or in onError does not wait for its caller, whose resul
 
 test(
   'after timeoutMs, which a later call shortens, the signal aborts and the job is redelivered',
-  BOUNDED,
+  WITH_TIMEOUT,
   async () => {
     const queue = createQueue<string>(world.client, 'hanging', { lockMs: NEVER_MS })
     await queue.put('job')
@@ -92,7 +92,7 @@ test(
   },
 )
 
-test('during an outage, close and the signal of run end by themselves', BOUNDED, async () => {
+test('during an outage, close and the signal of run end by themselves', WITH_TIMEOUT, async () => {
   const closing = createQueue<string>(world.client, 'outage')
   await using stopping = createQueue<string>(world.client, 'outage')
   await closing.putMany(['a', 'b'])
@@ -108,10 +108,10 @@ test('during an outage, close and the signal of run end by themselves', BOUNDED,
     stop.abort()
     await Promise.all([closing.close(), ...runs, ...refused])
   })
-  assert.deepEqual((await finish(stopping, 2)).sort(), ['a', 'b'])
+  assert.deepEqual((await takeAndAcknowledge(stopping, 2)).sort(), ['a', 'b'])
 })
 
-test('close stores results that were not awaited, ends loops, and fails waiting takes', BOUNDED, async () => {
+test('close stores results that were not awaited, ends loops, and fails waiting takes', WITH_TIMEOUT, async () => {
   const queue = createQueue<string>(world.client, 'taking')
   await queue.put('job')
   const job: Job<string> = await queue.take()
@@ -122,7 +122,7 @@ test('close stores results that were not awaited, ends loops, and fails waiting 
   assert.deepEqual(await looping, [])
 })
 
-test('every call of a closed queue fails with CLIENT_CLOSED, and close may be repeated', BOUNDED, async () => {
+test('every call of a closed queue fails with CLIENT_CLOSED, and close may be repeated', WITH_TIMEOUT, async () => {
   const queue = createQueue<string>(world.client, 'closed')
   await queue.close()
   const calls = [

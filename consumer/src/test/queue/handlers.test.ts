@@ -8,12 +8,12 @@ import { createProducer, type SendTrace } from '@stratalog/producer'
 import { until } from '@stratalog/test-support'
 import { createQueue, type Job, type JobTrace } from '../../index.ts'
 import { numbersIn, range } from '../group/group-world.ts'
-import { BOUNDED, QueueWorld, untilAborted } from './queue-world.ts'
+import { QueueWorld, untilAborted, WITH_TIMEOUT } from './queue-world.ts'
 
 const world = new QueueWorld()
 const TWICE = { attempts: 2, backoff: { delayMs: 0 } }
 
-test('a dead letter records what the handler threw, with and without transactions', BOUNDED, async () => {
+test('a dead letter records what the handler threw, with and without transactions', WITH_TIMEOUT, async () => {
   await using transactions = createProducer(world.client)
   const thrown: Record<string, unknown> = {
     error: new RangeError('no such mailbox'),
@@ -38,7 +38,7 @@ test('a dead letter records what the handler threw, with and without transaction
 
 test(
   'onError may return nothing or a wrong value, or end the job itself; what it throws ends the run',
-  BOUNDED,
+  WITH_TIMEOUT,
   async () => {
     await using queue = createQueue<number>(world.client, 'hooks')
     const broken = new Error('the hook is broken')
@@ -62,7 +62,7 @@ test(
   },
 )
 
-test('a handler that exceeds timeoutMs fails its attempt, and its late outputs are dropped', BOUNDED, async () => {
+test('a handler that exceeds timeoutMs fails its attempt, and its late outputs are dropped', WITH_TIMEOUT, async () => {
   await using transactions = createProducer(world.client)
   await using queue = createQueue<string>(world.client, 'slow')
   await world.client.admin.createTopic({ name: 'outputs', partitionCount: 1 })
@@ -84,7 +84,7 @@ test('a handler that exceeds timeoutMs fails its attempt, and its late outputs a
   assert.deepEqual(await numbersIn(world.client, 'outputs'), [])
 })
 
-test('the shortest lock is renewed while its handler waits', BOUNDED, async () => {
+test('the shortest lock is renewed while its handler waits', WITH_TIMEOUT, async () => {
   await using queue = createQueue<string>(world.client, 'locked', { lockMs: 1000 })
   await queue.put('video')
   let count = 0
@@ -93,7 +93,7 @@ test('the shortest lock is renewed while its handler waits', BOUNDED, async () =
   assert.equal(count, 1)
 })
 
-test('handlers that never wait leave the event loop time to renew locks', BOUNDED, async () => {
+test('handlers that never wait leave the event loop time to renew locks', WITH_TIMEOUT, async () => {
   await using queue = createQueue<number>(world.client, 'busy')
   await queue.putMany(range(0, 6))
   let inThisTurn = 0
@@ -108,7 +108,7 @@ test('handlers that never wait leave the event loop time to renew locks', BOUNDE
   assert.ok(inOneTurnMax <= 2, `${inOneTurnMax} handlers in one turn`)
 })
 
-test('a trace continues from every kind of put to the handler', BOUNDED, async (t) => {
+test('a trace continues from every kind of put to the handler', WITH_TIMEOUT, async (t) => {
   const spans = new AsyncLocalStorage<string>()
   const sends = tracingChannel<unknown, SendTrace>('stratalog:producer:send')
   const processing = tracingChannel<string, JobTrace>('stratalog:consumer:process')

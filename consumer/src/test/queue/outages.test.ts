@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { QueuesService } from '@stratalog/proto'
 import { until } from '@stratalog/test-support'
 import { createQueue, listQueues, type Queue, type QueueCallOptions } from '../../index.ts'
-import { BOUNDED, collect, finish, intercept, loseNextResponse, QueueWorld } from './queue-world.ts'
+import { collect, intercept, loseNextResponse, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
 const world = new QueueWorld()
 const HOUR_MS = 3_600_000
@@ -36,7 +36,7 @@ function everyCall(queue: Queue<string>, options: QueueCallOptions): Promise<unk
   ]
 }
 
-test('every call rides out a restart, also the first of its object', BOUNDED, async () => {
+test('every call rides out a restart, also the first of its object', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   await using used = createQueue<string>(client, 'used')
   await using fresh = createQueue<string>(client, 'fresh')
@@ -61,7 +61,7 @@ test('every call rides out a restart, also the first of its object', BOUNDED, as
   ])
 })
 
-test('during an outage a signal ends every call, and so does requestTimeoutMs', BOUNDED, async () => {
+test('during an outage a signal ends every call, and so does requestTimeoutMs', WITH_TIMEOUT, async () => {
   await using impatient = world.newClient({ requestTimeoutMs: 200 })
   await using client = world.newClient()
   await using used = createQueue<string>(client, 'aborted', { closeTimeoutMs: 0 })
@@ -87,7 +87,7 @@ test('during an outage a signal ends every call, and so does requestTimeoutMs', 
   })
 })
 
-test('a delayed put whose response was lost is stored once, even if its job ran meanwhile', BOUNDED, async () => {
+test('a delayed put whose response was lost is stored once, even if its job ran meanwhile', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   await using queue = createQueue<string>(client, 'once')
   for (const options of [{ delayMs: HOUR_MS }, { cron: '0 8 1 1 *' }]) {
@@ -97,7 +97,7 @@ test('a delayed put whose response was lost is stored once, even if its job ran 
     assert.equal(await queue.cancel(id), true)
   }
   for (const options of [{ delayMs: 1 }, { delayMs: 1, id: 'reminder' }, { id: 'order 7' }]) {
-    loseNextResponse(client, QueuesService.delayJobs, () => finish(queue, 1))
+    loseNextResponse(client, QueuesService.delayJobs, () => takeAndAcknowledge(queue, 1))
     await queue.put('soon', options)
     const { ready, scheduled } = await queue.stats()
     assert.deepEqual([ready, scheduled], [0, 0])

@@ -5,8 +5,8 @@ import { type Client, type ClientOptions, createClient, SILENT_LOGGER } from '@s
 import { StratalogError } from '@stratalog/proto'
 import type { Queue } from '../../index.ts'
 
-/** For tests that would otherwise hang if they fail. */
-export const BOUNDED = { timeout: 120_000 } as const
+/** Test options with a timeout, for tests that would otherwise hang if they fail. */
+export const WITH_TIMEOUT = { timeout: 120_000 } as const
 
 export class QueueWorld {
   broker!: TestBroker
@@ -14,7 +14,7 @@ export class QueueWorld {
   /** The messages that the clients of this world have logged as warnings. */
   readonly warnings: string[] = []
 
-  /** Registers the hooks that start and stop it. */
+  /** Registers the hooks that start and stop the broker and the client. */
   constructor(options: TestBrokerOptions = {}) {
     before(async () => {
       this.broker = await startTestBroker(options)
@@ -42,22 +42,22 @@ export class QueueWorld {
   }
 }
 
-/** Passes the client's calls of one method through `around`. */
+/** Passes the client's calls of one method through `interceptor`. */
 export function intercept(
   client: Client,
   { path }: { readonly path: string },
-  around: (call: () => Promise<unknown>) => Promise<unknown>,
+  interceptor: (call: () => Promise<unknown>) => Promise<unknown>,
 ): void {
   const call = client.call.bind(client)
   client.call = (method, request, options) => {
     const send = () => call(method, request, options)
-    return method.path === path ? (around(send) as ReturnType<typeof send>) : send()
+    return method.path === path ? (interceptor(send) as ReturnType<typeof send>) : send()
   }
 }
 
 /**
- * The broker executes the next call of the method, but its response is lost.
- * @param meanwhile runs before the client notices.
+ * Lets the broker execute the next call of the method, but simulates the loss of its response.
+ * @param meanwhile runs before the call fails in the client.
  */
 export function loseNextResponse(
   client: Client,
@@ -75,7 +75,7 @@ export function loseNextResponse(
 }
 
 /** Takes and acknowledges jobs one by one. */
-export async function finish<T>(queue: Queue<T>, count: number): Promise<T[]> {
+export async function takeAndAcknowledge<T>(queue: Queue<T>, count: number): Promise<T[]> {
   const values: T[] = []
   while (values.length < count) {
     const job = await queue.take()

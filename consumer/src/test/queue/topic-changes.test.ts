@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { until } from '@stratalog/test-support'
 import { createQueue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
-import { BOUNDED, collect, finish, QueueWorld } from './queue-world.ts'
+import { collect, QueueWorld, takeAndAcknowledge, WITH_TIMEOUT } from './queue-world.ts'
 
 const world = new QueueWorld()
 
@@ -14,7 +14,7 @@ async function deleteQueue(name: string): Promise<void> {
   await client.admin.deleteTopic(name)
 }
 
-test('a queue that does not exist reads as empty, and is not created', BOUNDED, async () => {
+test('a queue that does not exist reads as empty, and is not created', WITH_TIMEOUT, async () => {
   await using queue = createQueue(world.client, 'absent', { order: 'key', rateLimit: { max: 1, periodMs: 1 } })
   assert.deepEqual(await queue.controls(), { paused: false, rateLimit: null, bindings: [] })
   const listings = [queue.jobs(), queue.schedules(), queue.delayedJobs(), queue.dead.jobs()]
@@ -35,14 +35,14 @@ test('a queue that does not exist reads as empty, and is not created', BOUNDED, 
   assert.ok(!names.some((name) => name.startsWith('absent')), names.join())
 })
 
-test('stats creates a missing queue with its options, as in release 0.2.0', BOUNDED, async () => {
+test('stats creates a missing queue with its options, as in release 0.2.0', WITH_TIMEOUT, async () => {
   await using queue = createQueue(world.client, 'counted', { order: 'key' })
   const empty = { ready: 0, taken: 0, delayed: 0, scheduled: 0, dead: 0, oldestAt: null, waitingWorkers: 0 }
   assert.deepEqual(await queue.stats(), empty)
   assert.equal((await world.client.admin.describeTopics(['counted']))[0]?.configs['queue.order'], 'key')
 })
 
-test('options that differ from an existing queue are applied or reported', BOUNDED, async () => {
+test('options that differ from an existing queue are applied or reported', WITH_TIMEOUT, async () => {
   await using first = createQueue<string>(world.client, 'existing')
   await first.putMany(['open', 'close'], { key: 'ann' })
   await using ordered = createQueue<string>(world.client, 'existing', { order: 'key', priorities: true })
@@ -53,19 +53,19 @@ test('options that differ from an existing queue are applied or reported', BOUND
   assert.match(world.warnings.join('\n'), /option order is put, but the existing queue existing has key/)
 })
 
-test('each kind of put re-creates a deleted queue with its options', BOUNDED, async () => {
+test('each kind of put re-creates a deleted queue with its options', WITH_TIMEOUT, async () => {
   await using queue = createQueue<string>(world.client, 'deleted', { order: 'key' })
   await queue.put('old')
   for (const options of [{}, { id: 'a' }, { delayMs: 1 }, { timeoutMs: 0 }]) {
     await deleteQueue('deleted')
     await queue.put('new', options)
-    assert.deepEqual(await finish(queue, 1), ['new'])
+    assert.deepEqual(await takeAndAcknowledge(queue, 1), ['new'])
     const [topic] = await world.client.admin.describeTopics(['deleted'])
     assert.equal(topic?.configs['queue.order'], 'key')
   }
 })
 
-test('a worker waits for its deleted queue, and its old jobs cannot acknowledge new ones', BOUNDED, async () => {
+test('a worker waits for its deleted queue, and its old jobs cannot acknowledge new ones', WITH_TIMEOUT, async () => {
   await using taker = createQueue<string>(world.client, 'replaced')
   await using worker = createQueue<string>(world.client, 'replaced', { group: 'audit' })
   const seen: string[] = []
@@ -84,7 +84,7 @@ test('a worker waits for its deleted queue, and its old jobs cannot acknowledge 
   await until(() => seen.includes('new'), 'the new job')
 })
 
-test('puts follow a queue that was replaced by one with or without priorities', BOUNDED, async () => {
+test('puts follow a queue that was replaced by one with or without priorities', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   await using queue = createQueue<string>(world.client, 'layout')
   await queue.put('first')
@@ -101,7 +101,7 @@ test('puts follow a queue that was replaced by one with or without priorities', 
   assert.match(await queue.put('normal', { key: 'k' }), /^0@/)
 })
 
-test('puts notice partitions that were added', BOUNDED, async () => {
+test('puts notice partitions that were added', WITH_TIMEOUT, async () => {
   await using client = world.newClient()
   await using queue = createQueue<string>(world.client, 'grown')
   await queue.put('first')
@@ -110,7 +110,7 @@ test('puts notice partitions that were added', BOUNDED, async () => {
   await until(async () => !(await queue.put('x', { key: String(key++) })).startsWith('0@'), 'a job in a new partition')
 })
 
-test('concurrent puts of a key keep their order, whatever their options', BOUNDED, async () => {
+test('concurrent puts of a key keep their order, whatever their options', WITH_TIMEOUT, async () => {
   await using queue = createQueue<number>(world.client, 'mixed', { order: 'key', priorities: true })
   const kinds = [
     () => ({ signal: new AbortController().signal }),
@@ -129,10 +129,10 @@ test('concurrent puts of a key keep their order, whatever their options', BOUNDE
   })
   abandoned.abort()
   await Promise.allSettled(puts)
-  assert.deepEqual(await finish(queue, 20), [0, 1, ...range(3, 21)])
+  assert.deepEqual(await takeAndAcknowledge(queue, 20), [0, 1, ...range(3, 21)])
 })
 
-test('a delayed putMany may be larger than one request', BOUNDED, async () => {
+test('a delayed putMany may be larger than one request', WITH_TIMEOUT, async () => {
   await using queue = createQueue<number>(world.client, 'long')
   const ids = await queue.putMany(range(0, 1100), { delayMs: 3_600_000 })
   assert.deepEqual([new Set(ids).size, (await queue.stats()).scheduled], [1100, 1100])

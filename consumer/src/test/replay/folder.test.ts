@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, it } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { folderSource, openReplaySource, planReplay, readSplit } from '../../index.ts'
-import { LogFolder, noteOf } from './log-folder.ts'
+import { committedOffsetsFile, LogFolder } from './log-folder.ts'
 import { read, readAll } from './replay-reading.ts'
 import { CODECS, checkpoint, simpleFolder, TOPICS } from './simple-folder.ts'
 
@@ -199,7 +199,7 @@ describe('data that is not known to be committed', () => {
     const manifest = await planReplay(folderSource(folder.dataDir), TOPICS)
     const { topic, topicId } = folder
     const mark = { topic, topicId, partition: 0, logStartOffset: 0, committedEnd: 100 }
-    await writeFile(join(folder.dataDir, 'committed-offset-checkpoint'), noteOf(mark))
+    await writeFile(join(folder.dataDir, 'committed-offset-checkpoint'), committedOffsetsFile(mark))
     await assert.rejects(readAll(folderSource(folder.dataDir), manifest), {
       code: 'OFFSET_OUT_OF_RANGE',
       message: /requested up to offset 303, but its known committed end is 100/,

@@ -25,7 +25,7 @@ export interface ModelRecord {
   readonly value: string | null
 }
 
-/** A batch to be written: its records may leave offsets out. */
+/** A batch to be written. Its records may skip offsets, as after compaction. */
 export interface BatchPlan {
   readonly records: readonly {
     readonly delta: number
@@ -33,10 +33,10 @@ export interface BatchPlan {
     readonly value: string | null
     readonly key?: string | null
   }[]
-  /** Offsets that it covers. */
+  /** The number of offsets that the batch covers. */
   readonly spanCount: number
   readonly codec?: CompressionName
-  /** The leader's timestamp for all of them. */
+  /** The log append time, which replaces the timestamps of all records. */
   readonly appendTime?: number
 }
 
@@ -58,7 +58,7 @@ interface OpenSegment {
   maxTimestamp: number
   readonly index: [number, number][]
   readonly timeIndex: [number, number][]
-  indexedAt: number
+  lastIndexedPosition: number
 }
 
 /** One partition's directory. Append, then `finish`. */
@@ -75,9 +75,9 @@ export class LogFolder implements AsyncDisposable {
   readonly #segments: OpenSegment[] = []
   readonly #indexBytes: number
   readonly #startOffset: number
-  readonly #ownsFolder: boolean
+  readonly #ownsDirectory: boolean
 
-  constructor(dataDir: string, options: FolderOptions, ownsFolder: boolean) {
+  constructor(dataDir: string, options: FolderOptions, ownsDirectory: boolean) {
     const { topic = 't', partition = 0, topicId = '0123456789abcdef0123456789abcdef', startOffset = 0 } = options
     this.dataDir = dataDir
     this.topic = topic
@@ -86,11 +86,11 @@ export class LogFolder implements AsyncDisposable {
     this.endOffset = startOffset
     this.#startOffset = startOffset
     this.#indexBytes = options.indexBytes ?? 512
-    this.#ownsFolder = ownsFolder
-    this.#segment = this.#open()
+    this.#ownsDirectory = ownsDirectory
+    this.#segment = this.#openSegment()
   }
 
-  /** In a temporary directory of its own unless one is named. */
+  /** Creates a log in `options.dataDir`, or else in a new temporary directory. */
   static async create(options: FolderOptions = {}): Promise<LogFolder> {
     const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'stratalog-folder-')))
     return new LogFolder(dataDir, options, options.dataDir === undefined)
@@ -100,7 +100,7 @@ export class LogFolder implements AsyncDisposable {
     return join(this.dataDir, 'topics', `${this.topic}-${this.partition}`)
   }
 
-  /** `count` records, one batch, with their offsets as values and as timestamps in seconds. */
+  /** Appends a batch of `count` records. A record's offset is its value, and its timestamp in seconds. */
   appendNumbers(count: number, codec: CompressionName = 'none'): void {
     const base = this.endOffset
     const records = Array.from({ length: count }, (_, delta) => ({
@@ -122,13 +122,13 @@ export class LogFolder implements AsyncDisposable {
     }
   }
 
-  /** A new leader's entry: one offset that is no record. */
+  /** Appends a leader change: a control batch that takes one offset and has no data record. */
   appendControl(): void {
     this.leaderEpoch++
     this.#write(encodeLeaderChange({ leaderId: 1, voterIds: [1], grantingVoterIds: [], timestamp: 0 }), 1, true)
   }
 
-  /** Whatever bytes, behind the log: a half-written batch. */
+  /** Appends arbitrary bytes to the segment, for example to simulate a torn write. */
   appendGarbage(bytes: Buffer): void {
     this.#segment.chunks.push(bytes)
     this.#segment.bytes += bytes.length
@@ -136,10 +136,10 @@ export class LogFolder implements AsyncDisposable {
 
   /** Rolls the segment: later batches go into a new file. */
   roll(): void {
-    if (this.#segment.bytes > 0) this.#segment = this.#open()
+    if (this.#segment.bytes > 0) this.#segment = this.#openSegment()
   }
 
-  /** Writes it all, with a note that everything below `committedEnd` is committed; null = no note. */
+  /** Writes all files, including the file of committed offsets. If `committedEnd` is null, that file is omitted. */
   async finish(
     committedEnd: number | null = this.endOffset,
     logStartOffset: number = this.#startOffset,
@@ -153,20 +153,23 @@ export class LogFolder implements AsyncDisposable {
       await writeFile(segment.path.replace(/log$/, 'index'), encodeIndex(segment))
       await writeFile(segment.path.replace(/log$/, 'timeindex'), encodeTimeIndex(segment))
     }
-    const note = join(this.dataDir, 'committed-offset-checkpoint')
+    const committedOffsetsPath = join(this.dataDir, 'committed-offset-checkpoint')
     if (committedEnd === null) {
-      await rm(note, { force: true })
+      await rm(committedOffsetsPath, { force: true })
       return
     }
     const { topic, topicId, partition } = this
-    await writeFile(note, noteOf({ topic, topicId, partition, logStartOffset, committedEnd }))
+    await writeFile(
+      committedOffsetsPath,
+      committedOffsetsFile({ topic, topicId, partition, logStartOffset, committedEnd }),
+    )
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#ownsFolder) await rm(this.dataDir, { recursive: true, force: true })
+    if (this.#ownsDirectory) await rm(this.dataDir, { recursive: true, force: true })
   }
 
-  #open(): OpenSegment {
+  #openSegment(): OpenSegment {
     const baseOffset = this.endOffset
     const segment: OpenSegment = {
       baseOffset,
@@ -176,7 +179,7 @@ export class LogFolder implements AsyncDisposable {
       maxTimestamp: -1,
       index: [],
       timeIndex: [],
-      indexedAt: 0,
+      lastIndexedPosition: 0,
     }
     this.#segments.push(segment)
     return segment
@@ -189,10 +192,10 @@ export class LogFolder implements AsyncDisposable {
     const lastOffset = baseOffset + spanCount - 1
     const position = segment.bytes
     const maxTimestamp = Number(batch.readBigInt64BE(35))
-    if (position - segment.indexedAt > this.#indexBytes) {
+    if (position - segment.lastIndexedPosition > this.#indexBytes) {
       segment.index.push([lastOffset, position])
       if (maxTimestamp > segment.maxTimestamp) segment.timeIndex.push([maxTimestamp, lastOffset])
-      segment.indexedAt = position
+      segment.lastIndexedPosition = position
     }
     segment.maxTimestamp = Math.max(segment.maxTimestamp, maxTimestamp)
     segment.chunks.push(batch)
@@ -203,8 +206,8 @@ export class LogFolder implements AsyncDisposable {
   }
 }
 
-/** A broker's note of what is committed. */
-export function noteOf(offsets: CommittedOffsets): Buffer {
+/** Encodes a broker's file of committed offsets, with one partition. */
+export function committedOffsetsFile(offsets: CommittedOffsets): Buffer {
   return encodeCommittedOffsets([encodeCommittedOffsetsLine(offsets)])
 }
 
@@ -277,9 +280,9 @@ function field(text: string | null): Buffer {
 }
 
 function zigzag(value: number): Buffer {
-  let rest = value < 0 ? -2n * BigInt(value) - 1n : 2n * BigInt(value)
+  let remaining = value < 0 ? -2n * BigInt(value) - 1n : 2n * BigInt(value)
   const bytes: number[] = []
-  for (; rest > 127n; rest >>= 7n) bytes.push(Number(rest & 127n) | 128)
-  bytes.push(Number(rest))
+  for (; remaining > 127n; remaining >>= 7n) bytes.push(Number(remaining & 127n) | 128)
+  bytes.push(Number(remaining))
   return Buffer.from(bytes)
 }

@@ -5,7 +5,7 @@ import { LogFolder } from './log-folder.ts'
 export const CODECS: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 export const TOPICS: { readonly topics: string[] } = { topics: ['t'] }
 
-/** `count` batches of ten in three segments, and a control batch at each beginning. */
+/** Creates a log of `batchCount` batches of ten records. A segment holds a control batch and then ten data batches. */
 export async function simpleFolder(batchCount = 30): Promise<LogFolder> {
   const folder = await LogFolder.create()
   for (let index = 0; index < batchCount; index++) {
@@ -19,14 +19,14 @@ export async function simpleFolder(batchCount = 30): Promise<LogFolder> {
   return folder
 }
 
-/** The split, as of a plan that knows no epochs. */
+/** Returns the split without its leader epoch, so that reading accepts any epoch. */
 export function anyEpoch(split: ReplaySplit): ReplaySplit {
   return { ...split, leaderEpoch: null }
 }
 
 /** A recovery checkpoint as brokers write it. */
-export function checkpoint(facts: object): Buffer {
-  const whole = {
+export function checkpoint(overrides: object): Buffer {
+  const content = {
     version: 1,
     logStartOffset: 0,
     flushedEndOffset: 0,
@@ -34,8 +34,8 @@ export function checkpoint(facts: object): Buffer {
     generation: 1,
     scan: { segmentBaseOffset: 0, offset: 0 },
     epochs: [],
-    ...facts,
+    ...overrides,
   }
-  const body = Buffer.from(`\n${JSON.stringify(whole)}\n`)
+  const body = Buffer.from(`\n${JSON.stringify(content)}\n`)
   return Buffer.concat([Buffer.from(crc32c(body).toString(16).padStart(8, '0')), body])
 }

@@ -5,29 +5,29 @@ import { callApi } from '../api/client.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, type Preview } from './action.tsx'
 
-/** @param user null for a new one. */
+/** @param user the user whose password to change; null to add a user. */
 export function openSetPassword(user: string | null): void {
-  openDialog(user === null ? 'Add a user' : `New password for ${user}`, () => <SetPassword known={user} />)
+  openDialog(user === null ? 'Add a user' : `New password for ${user}`, () => <SetPassword existingUser={user} />)
 }
 
-function SetPassword({ known }: { readonly known: string | null }) {
-  const [name, setName] = useState(known ?? '')
+function SetPassword({ existingUser }: { readonly existingUser: string | null }) {
+  const [name, setName] = useState(existingUser ?? '')
   const [password, setPassword] = useState('')
   const preview = async (): Promise<Preview> => {
-    if (name === '' || password === '') return { text: 'Needs a name and a password.', isRefused: true }
+    if (name === '' || password === '') return { text: 'Needs a name and a password.', isSubmitDisabled: true }
     await callApi('setPassword', { user: name, dryRun: true }, { password })
     return { text: 'The brokers store only a password verifier. ACLs control what the user can do.' }
   }
   return (
     <Action
-      state={`${name}\n${password}`}
+      previewKey={`${name}\n${password}`}
       preview={preview}
-      words={['user', 'add', name || 'NAME', known !== null && '--replace']}
-      button={known === null ? 'Add user' : 'Change password'}
+      words={['user', 'add', name || 'NAME', existingUser !== null && '--replace']}
+      button={existingUser === null ? 'Add user' : 'Change password'}
       act={() => callApi('setPassword', { user: name }, { password })}
     >
       <div class="form">
-        {known === null && <Field label="Name" value={name} onInput={setName} />}
+        {existingUser === null && <Field label="Name" value={name} onInput={setName} />}
         <Field label="Password" type="password" value={password} onInput={setPassword} />
       </div>
     </Action>
@@ -41,7 +41,7 @@ export function openRemoveUser(user: string): void {
   }
   openDialog(`Remove user ${user}`, () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['user', 'remove', user]}
       button="Remove user"
@@ -85,17 +85,17 @@ function AddAcl() {
     }),
   )
   const preview = async (): Promise<Preview> => {
-    if (user === '' || resourceName === '') return { text: 'Needs a user and a name.', isRefused: true }
+    if (user === '' || resourceName === '') return { text: 'Needs a user and a name.', isSubmitDisabled: true }
     const { warnings } = await callApi('createAcls', { dryRun: true }, { acls })
-    const words = permission === 'allow' ? 'may' : 'is denied, despite other ACLs:'
+    const verb = permission === 'allow' ? 'may' : 'is denied, despite other ACLs:'
     return warnings.length > 0
       ? { text: warnings.join(' '), tone: 'warn' }
-      : { text: `${user === '*' ? 'Any user' : user} ${words} ${operations.join(', ')}.` }
+      : { text: `${user === '*' ? 'Any user' : user} ${verb} ${operations.join(', ')}.` }
   }
   const target = type === 'cluster' ? ['--cluster'] : [`--${type}`, resourceName || 'NAME', isPrefix && '--prefix']
   return (
     <Action
-      state={JSON.stringify(acls)}
+      previewKey={JSON.stringify(acls)}
       preview={preview}
       words={[
         'acl',
@@ -142,7 +142,7 @@ export function openRemoveAcl(acl: Acl): void {
       : [`--${resourceType}`, resourceName, pattern === 'prefixed' && '--prefix']
   openDialog('Remove an ACL', () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={[
         'acl',

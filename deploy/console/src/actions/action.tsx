@@ -9,27 +9,30 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiResponseError, UnreachableError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import { closeDialog, FormButtons } from '../frame/dialog.tsx'
-import { type Tone, Verdict } from '../parts/basics.tsx'
+import { StatusMessage, type Tone } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
-import { Shell } from '../parts/shell.tsx'
+import { CliCommand } from '../parts/shell.tsx'
 
 export interface Preview {
   readonly text: ComponentChildren
   readonly tone?: Tone | null
   readonly details?: ComponentChildren
   /** Disables the submit button, because nothing would change or the change is not possible now. */
-  readonly isRefused?: boolean
+  readonly isSubmitDisabled?: boolean
   /** The text that the user must type to confirm an irreversible change. */
   readonly confirm?: string | null
 }
 
 export interface ActionProps {
   /** A key derived from the inputs; the preview is recomputed when it changes. */
-  readonly state: string
+  readonly previewKey: string
   /** Computes the preview. If it throws a broker error, the dialog shows that error and disables the submit button. */
   readonly preview: () => Promise<Preview>
+  /** The arguments of the equivalent CLI command; `false` entries are omitted. */
   readonly words: readonly (string | number | false)[]
+  /** The label of the submit button. */
   readonly button: string
+  /** Applies the change when the form is submitted. */
   readonly act: () => Promise<unknown>
   readonly children?: ComponentChildren
 }
@@ -38,14 +41,14 @@ const DEBOUNCE_MS = 250
 /** Preview retry interval: a rejected change may become possible, for example when a group's members have left. */
 const PREVIEW_RETRY_MS = 3000
 
-export function Action({ state, preview, words, button, act, children }: ActionProps) {
-  const outcome = usePreview(state, preview)
+export function Action({ previewKey, preview, words, button, act, children }: ActionProps) {
+  const outcome = usePreview(previewKey, preview)
   const [typed, setTyped] = useState('')
   const [failure, setFailure] = useState<ApiError | string | null>(null)
   const [isSubmitting, setIsSubmitting] = useState(false)
-  const shown = outcome instanceof ApiResponseError ? null : outcome
-  const confirm = shown?.confirm ?? null
-  const isReady = shown !== null && !shown.isRefused && (confirm === null || typed === confirm)
+  const currentPreview = outcome instanceof ApiResponseError ? null : outcome
+  const confirm = currentPreview?.confirm ?? null
+  const isReady = currentPreview !== null && !currentPreview.isSubmitDisabled && (confirm === null || typed === confirm)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     if (!isReady || isSubmitting) return
@@ -68,11 +71,11 @@ export function Action({ state, preview, words, button, act, children }: ActionP
       {children}
       <div role="status">
         {outcome instanceof ApiResponseError && <ErrorMessage error={outcome.error} />}
-        {shown !== null && <Verdict tone={shown.tone}>{shown.text}</Verdict>}
-        {shown?.details}
+        {currentPreview !== null && <StatusMessage tone={currentPreview.tone}>{currentPreview.text}</StatusMessage>}
+        {currentPreview?.details}
       </div>
-      <Shell words={words} />
-      {confirm !== null && !shown?.isRefused && (
+      <CliCommand words={words} />
+      {confirm !== null && !currentPreview?.isSubmitDisabled && (
         <p>
           <label for="confirm">
             Type <code>{confirm}</code> to confirm
@@ -87,7 +90,7 @@ export function Action({ state, preview, words, button, act, children }: ActionP
           />
         </p>
       )}
-      {typeof failure === 'string' && <Verdict tone="bad">{failure}</Verdict>}
+      {typeof failure === 'string' && <StatusMessage tone="bad">{failure}</StatusMessage>}
       {failure !== null && typeof failure === 'object' && <ErrorMessage error={failure} />}
       <FormButtons
         submit={button}
@@ -99,7 +102,7 @@ export function Action({ state, preview, words, button, act, children }: ActionP
 }
 
 /** Returns the preview of the latest inputs, keeping the previous one until the new one arrives. */
-function usePreview(state: string, preview: () => Promise<Preview>): Preview | ApiResponseError | null {
+function usePreview(previewKey: string, preview: () => Promise<Preview>): Preview | ApiResponseError | null {
   const [outcome, setOutcome] = useState<Preview | ApiResponseError | null>(null)
   const isFirst = useRef(true)
   useEffect(() => {
@@ -117,7 +120,7 @@ function usePreview(state: string, preview: () => Promise<Preview>): Preview | A
       isCancelled = true
       clearTimeout(timer)
     }
-  }, [state])
+  }, [previewKey])
   return outcome
 }
 

@@ -12,7 +12,7 @@ const COLUMNS = [{ name: 'Partition' }, { name: 'From brokers' }, { name: 'To' }
 export function openBalance(): void {
   openDialog('Balance the cluster', () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['cluster', 'balance', '--now']}
       button="Balance"
@@ -23,7 +23,8 @@ export function openBalance(): void {
 
 async function preview(): Promise<Preview> {
   const { plan } = await callApi('describeBalance', { withPlan: true })
-  if (plan === null || plan.stepCount === 0) return { text: 'The brokers are balanced already.', isRefused: true }
+  if (plan === null || plan.stepCount === 0)
+    return { text: 'The brokers are balanced already.', isSubmitDisabled: true }
   const size = plan.bytes === 0 ? 'nothing is copied' : `${bytesText(plan.bytes)} are copied`
   return { text: `${counted(plan.stepCount, 'partition')} are moved, ${size}.`, details: <Steps plan={plan} /> }
 }

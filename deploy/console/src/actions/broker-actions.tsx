@@ -8,14 +8,14 @@ import { Action, type Preview } from './action.tsx'
 export function openDrain({ brokerId }: Broker): void {
   const preview = async (): Promise<Preview> => {
     const { leaderCount } = await callApi('drainBroker', { brokerId, dryRun: true }, {})
-    const leads = leaderCount === null ? 'Its partitions' : counted(leaderCount, 'partition')
+    const ledPartitionsText = leaderCount === null ? 'Its partitions' : counted(leaderCount, 'partition')
     return {
-      text: `${leads} ${leaderCount === 1 ? 'gets' : 'get'} another leader, without interruption for clients. The broker receives no new replicas until you undrain it.`,
+      text: `${ledPartitionsText} ${leaderCount === 1 ? 'gets' : 'get'} another leader, without interruption for clients. The broker receives no new replicas until you undrain it.`,
     }
   }
   openDialog(`Drain broker ${brokerId}`, () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['broker', 'drain', brokerId]}
       button="Drain"
@@ -31,7 +31,7 @@ export function openUndrain({ brokerId }: Broker): void {
   }
   openDialog(`End the maintenance of broker ${brokerId}`, () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['broker', 'undrain', brokerId]}
       button="Undrain"
@@ -52,7 +52,7 @@ export function openDecommission({ brokerId }: Broker): void {
   }
   openDialog(`Decommission broker ${brokerId}`, () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['broker', 'decommission', brokerId]}
       button="Decommission"
@@ -61,14 +61,14 @@ export function openDecommission({ brokerId }: Broker): void {
   ))
 }
 
-export function openKeep({ brokerId }: Broker): void {
+export function openCancelDecommission({ brokerId }: Broker): void {
   const preview = async (): Promise<Preview> => {
     const { replicaCount } = await callApi('keepBroker', { brokerId, dryRun: true })
     return { text: `The broker stays, with the ${counted(replicaCount, 'replica')} that it still has.` }
   }
   openDialog(`Keep broker ${brokerId}`, () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['broker', 'decommission', brokerId, '--cancel']}
       button="Keep broker"

@@ -36,14 +36,15 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
   const periodMs = Math.round(parseDuration(period) ?? 0)
   const rateLimit = max.trim() === '' ? null : { max: Number(max), periodMs }
   const preview = async (): Promise<Preview> => {
-    if (rateLimit === null) return { text: 'No rate limit.', isRefused: current === null }
-    if (!Number.isInteger(rateLimit.max) || rateLimit.max < 1) return invalid('Deliveries must be an integer above 0.')
-    if (periodMs < 1) return invalid('The period must be a duration, such as 1s or 5m.')
+    if (rateLimit === null) return { text: 'No rate limit.', isSubmitDisabled: current === null }
+    if (!Number.isInteger(rateLimit.max) || rateLimit.max < 1)
+      return invalidInputPreview('Deliveries must be an integer above 0.')
+    if (periodMs < 1) return invalidInputPreview('The period must be a duration, such as 1s or 5m.')
     return { text: rateLimitText(rateLimit) }
   }
   return (
     <Action
-      state={`${max} ${period}`}
+      previewKey={`${max} ${period}`}
       preview={preview}
       words={queueWords('rate-limit', target, rateLimit === null ? 'none' : `${max.trim()}/${periodText(periodMs)}`)}
       button="Set rate limit"
@@ -74,15 +75,16 @@ function BindingForm({ target, isFirst }: { readonly target: QueueTarget; readon
     })
   const binding = { ...(key === '' ? {} : { key }), headers: Object.fromEntries(pairs) }
   const preview = async (): Promise<Preview> => {
-    if (key === '' && pairs.length === 0) return { text: 'Enter a key pattern, headers, or both.', isRefused: true }
-    if (pairs.some(([name]) => name === '')) return invalid('Each header needs a name.')
-    if (Object.keys(binding.headers).length < pairs.length) return invalid('A header is named twice.')
+    if (key === '' && pairs.length === 0)
+      return { text: 'Enter a key pattern, headers, or both.', isSubmitDisabled: true }
+    if (pairs.some(([name]) => name === '')) return invalidInputPreview('Each header needs a name.')
+    if (Object.keys(binding.headers).length < pairs.length) return invalidInputPreview('A header is named twice.')
     if (!isFirst) return { text: 'The group also receives the jobs that match this binding.' }
-    return narrowing('do not match', target)
+    return narrowingPreview('do not match', target)
   }
   return (
     <Action
-      state={`${key} ${headerText}`}
+      previewKey={`${key} ${headerText}`}
       preview={preview}
       words={queueWords('bind', target, ...bindingWords(binding))}
       button="Add binding"
@@ -106,7 +108,7 @@ export function openRemoveBinding(target: QueueTarget, binding: Binding, count: 
   const preview =
     count === 1
       ? { text: 'This is the last binding: without it the group receives all jobs.' }
-      : narrowing('match only this binding', target)
+      : narrowingPreview('match only this binding', target)
   openConfirmation(`Remove a binding of ${target.group}`, preview, {
     words: queueWords('unbind', target, ...bindingWords(binding)),
     button: 'Remove binding',
@@ -134,11 +136,11 @@ function bindingWords({ key, headers = {} }: Binding): string[] {
 }
 
 /** The preview for a change after which the group receives fewer jobs. */
-function narrowing(which: string, { group }: QueueTarget): Preview {
-  const text = `The group skips all jobs that ${which}, including those that are waiting now. This cannot be undone.`
+function narrowingPreview(condition: string, { group }: QueueTarget): Preview {
+  const text = `The group skips all jobs that ${condition}, including those that are waiting now. This cannot be undone.`
   return { text, tone: 'bad', confirm: group }
 }
 
-function invalid(text: string): Preview {
-  return { text, tone: 'warn', isRefused: true }
+function invalidInputPreview(text: string): Preview {
+  return { text, tone: 'warn', isSubmitDisabled: true }
 }

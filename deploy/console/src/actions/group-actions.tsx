@@ -3,11 +3,11 @@ import type { GroupDetails, OffsetChange, ResetRequest, Stall } from '@stratalog
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
-import { counted, signed, UNKNOWN, wholeOr } from '../format/numbers.ts'
+import { counted, integerOrUnknown, signed, UNKNOWN } from '../format/numbers.ts'
 import { dateTime, parseTime } from '../format/times.ts'
 import { closeDialog, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
-import { go, to } from '../frame/router.ts'
+import { navigate, pageUrl } from '../frame/router.ts'
 import { sentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { Action, type Preview } from './action.tsx'
@@ -23,19 +23,19 @@ const COLUMNS = [
   { name: 'Difference', kind: 'num' },
 ]
 
-export function openResetOffsets(group: GroupDetails, first: ResetMode = 'time'): void {
-  openDialog(`Reset offsets of ${group.group}`, () => <ResetOffsets group={group} first={first} />)
+export function openResetOffsets(group: GroupDetails, initialMode: ResetMode = 'time'): void {
+  openDialog(`Reset offsets of ${group.group}`, () => <ResetOffsets group={group} initialMode={initialMode} />)
 }
 
 function ResetOffsets({
   group: { group, stalls },
-  first,
+  initialMode,
 }: {
   readonly group: GroupDetails
-  readonly first: ResetMode
+  readonly initialMode: ResetMode
 }) {
-  const [position, setPosition] = useState<Position>({ way: first, time: '2 h ago', other: '' })
-  const { way, time, other } = position
+  const [position, setPosition] = useState<Position>({ mode: initialMode, time: '2 h ago', otherGroup: '' })
+  const { mode, time, otherGroup } = position
   const stall = stalls[0] ?? null
   const atMs = parseTime(time, currentTime(), zone.value)
   const targets: Readonly<Record<ResetMode, string>> = {
@@ -43,25 +43,28 @@ function ResetOffsets({
     time: atMs === null ? time : new Date(atMs).toISOString(),
     earliest: 'earliest',
     latest: 'latest',
-    group: `group:${other}`,
+    group: `group:${otherGroup}`,
   }
-  const skipped = way === 'skip' ? stall : null
+  const skippedStall = mode === 'skip' ? stall : null
   const request: ResetRequest = {
-    to: targets[way],
-    ...(skipped === null ? {} : { partitions: [{ topic: skipped.topic, partitions: [skipped.partition] }] }),
+    to: targets[mode],
+    ...(skippedStall === null
+      ? {}
+      : { partitions: [{ topic: skippedStall.topic, partitions: [skippedStall.partition] }] }),
   }
   const preview = async (): Promise<Preview> => {
-    if (way === 'time' && atMs === null) {
-      return { text: 'Enter a time like 2 h ago, 03:07 or 2027-01-14 03:07.', isRefused: true }
+    if (mode === 'time' && atMs === null) {
+      return { text: 'Enter a time like 2 h ago, 03:07 or 2027-01-14 03:07.', isSubmitDisabled: true }
     }
-    if (way === 'group' && other === '') return { text: 'Name the group whose offsets to take.', isRefused: true }
+    if (mode === 'group' && otherGroup === '')
+      return { text: 'Name the group whose offsets to take.', isSubmitDisabled: true }
     const { offsets } = await callApi('resetOffsets', { group, dryRun: true }, request)
     return previewOf(offsets, group)
   }
-  const scope = skipped === null ? [] : ['--topic', `${skipped.topic}:${skipped.partition}`]
+  const scope = skippedStall === null ? [] : ['--topic', `${skippedStall.topic}:${skippedStall.partition}`]
   return (
     <Action
-      state={JSON.stringify(position)}
+      previewKey={JSON.stringify(position)}
       preview={preview}
       words={['group', 'seek', group, '--to', request.to, ...scope]}
       button="Reset offsets"
@@ -73,11 +76,11 @@ function ResetOffsets({
 }
 
 interface Position {
-  readonly way: ResetMode
+  readonly mode: ResetMode
   /** The time as the user typed it. */
   readonly time: string
   /** The group whose offsets to copy. */
-  readonly other: string
+  readonly otherGroup: string
 }
 
 function PositionForm({
@@ -92,15 +95,15 @@ function PositionForm({
   /** The parsed time. */
   readonly atMs: number | null
 }) {
-  const { way, time, other } = position
+  const { mode, time, otherGroup } = position
   const choice = (value: ResetMode, text: string) => (
     <label class="option">
       <input
         type="radio"
         name="way"
         value={value}
-        checked={way === value}
-        onChange={() => onChange({ ...position, way: value })}
+        checked={mode === value}
+        onChange={() => onChange({ ...position, mode: value })}
       />{' '}
       {text}
     </label>
@@ -116,9 +119,9 @@ function PositionForm({
           class="short"
           aria-label="Time, or how long ago"
           value={time}
-          onInput={(event) => onChange({ ...position, way: 'time', time: event.currentTarget.value })}
+          onInput={(event) => onChange({ ...position, mode: 'time', time: event.currentTarget.value })}
         />
-        {way === 'time' && atMs !== null && (
+        {mode === 'time' && atMs !== null && (
           <span class="dim num">
             {dateTime(atMs, zone.value).slice(0, 19)} {zone.value === 'UTC' ? 'UTC' : 'local time'}
           </span>
@@ -132,8 +135,8 @@ function PositionForm({
           type="text"
           class="short"
           aria-label="Other group"
-          value={other}
-          onInput={(event) => onChange({ ...position, way: 'group', other: event.currentTarget.value })}
+          value={otherGroup}
+          onInput={(event) => onChange({ ...position, mode: 'group', otherGroup: event.currentTarget.value })}
         />
       </div>
     </fieldset>
@@ -144,20 +147,20 @@ function PositionForm({
 function previewOf(offsets: readonly OffsetChange[], group: string): Preview {
   const failed = offsets.find(({ error }) => error !== undefined)?.error
   if (failed !== undefined)
-    return { text: `${sentence(failed.message)} ${sentence(failed.hint)}`, tone: 'bad', isRefused: true }
-  const steps = offsets.map(({ fromOffset, toOffset }) =>
+    return { text: `${sentence(failed.message)} ${sentence(failed.hint)}`, tone: 'bad', isSubmitDisabled: true }
+  const offsetDeltas = offsets.map(({ fromOffset, toOffset }) =>
     fromOffset === null || toOffset === null ? 0 : toOffset - fromOffset,
   )
-  const again = -steps.filter((step) => step < 0).reduce((sum, step) => sum + step, 0)
-  const skipped = steps.filter((step) => step > 0).reduce((sum, step) => sum + step, 0)
-  const words = [
-    again > 0 && `${counted(again, 'record')} ${again === 1 ? 'is' : 'are'} read again`,
-    skipped > 0 && `${counted(skipped, 'record')} ${skipped === 1 ? 'is' : 'are'} skipped`,
+  const rereadCount = -offsetDeltas.filter((delta) => delta < 0).reduce((sum, delta) => sum + delta, 0)
+  const skippedCount = offsetDeltas.filter((delta) => delta > 0).reduce((sum, delta) => sum + delta, 0)
+  const phrases = [
+    rereadCount > 0 && `${counted(rereadCount, 'record')} ${rereadCount === 1 ? 'is' : 'are'} read again`,
+    skippedCount > 0 && `${counted(skippedCount, 'record')} ${skippedCount === 1 ? 'is' : 'are'} skipped`,
   ].filter((each) => each !== false)
   return {
-    text: words.length === 0 ? 'No offset changes.' : `${words.join(', ')}.`,
-    tone: skipped > 0 ? 'bad' : null,
-    isRefused: offsets.every(({ fromOffset, toOffset }) => fromOffset === toOffset),
+    text: phrases.length === 0 ? 'No offset changes.' : `${phrases.join(', ')}.`,
+    tone: skippedCount > 0 ? 'bad' : null,
+    isSubmitDisabled: offsets.every(({ fromOffset, toOffset }) => fromOffset === toOffset),
     confirm: group,
     details: offsets.length > 0 && <OffsetChanges offsets={offsets} />,
   }
@@ -171,8 +174,8 @@ function OffsetChanges({ offsets }: { readonly offsets: readonly OffsetChange[] 
           <tr key={`${topic} ${partition}`}>
             <td class="p2">{topic}</td>
             <td class="num">{partition}</td>
-            <td class="num">{wholeOr(fromOffset)}</td>
-            <td class="num">{wholeOr(toOffset)}</td>
+            <td class="num">{integerOrUnknown(fromOffset)}</td>
+            <td class="num">{integerOrUnknown(toOffset)}</td>
             <td class="num">{fromOffset === null || toOffset === null ? UNKNOWN : signed(toOffset - fromOffset)}</td>
           </tr>
         ))}
@@ -188,18 +191,22 @@ export function openDeleteGroup({ group, members, queues }: GroupDetails): void 
   const loss = queues.length > 0 ? 'which jobs the group has finished, and its controls' : 'the committed offsets'
   const preview = async (): Promise<Preview> =>
     members.length > 0
-      ? { text: `The group has ${counted(members.length, 'member')}. Stop them first.`, tone: 'warn', isRefused: true }
+      ? {
+          text: `The group has ${counted(members.length, 'member')}. Stop them first.`,
+          tone: 'warn',
+          isSubmitDisabled: true,
+        }
       : { text: `Deletes ${loss}. This cannot be undone.`, tone: 'bad', confirm: group }
   openDialog(`Delete group ${group}`, () => (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['group', 'delete', group]}
       button="Delete group"
       act={async () => {
         await callApi('deleteGroup', { group })
         closeDialog()
-        go(to(['groups']))
+        navigate(pageUrl(['groups']))
       }}
     />
   ))

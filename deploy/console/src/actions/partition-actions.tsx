@@ -2,7 +2,7 @@
 import type { PartitionDetails } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
-import { bytesText, counted, whole } from '../format/numbers.ts'
+import { bytesText, counted, integerText } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, type Preview } from './action.tsx'
 
@@ -11,8 +11,10 @@ interface PartitionProps {
   readonly details: PartitionDetails
 }
 
-export function openTransfer(of: PartitionProps): void {
-  openDialog(`Transfer leadership of ${of.topic}, partition ${of.details.partition}`, () => <Transfer {...of} />)
+export function openTransfer(props: PartitionProps): void {
+  openDialog(`Transfer leadership of ${props.topic}, partition ${props.details.partition}`, () => (
+    <Transfer {...props} />
+  ))
 }
 
 function Transfer({ topic, details: { partition, replicas, leaderId } }: PartitionProps) {
@@ -25,10 +27,10 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Partiti
   const preview = async (): Promise<Preview> =>
     replica?.isCaughtUp
       ? { text: `Broker ${brokerId} is in sync and takes over without interruption for clients.` }
-      : { text: `Broker ${chosen} cannot lead: it has no replica in sync.`, tone: 'bad', isRefused: true }
+      : { text: `Broker ${chosen} cannot lead: it has no replica in sync.`, tone: 'bad', isSubmitDisabled: true }
   return (
     <Action
-      state={chosen}
+      previewKey={chosen}
       preview={preview}
       words={['partition', 'transfer-leader', topic, partition, '--to', chosen]}
       button="Transfer"
@@ -47,8 +49,8 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Partiti
   )
 }
 
-export function openMove(of: PartitionProps): void {
-  openDialog(`Move replicas of ${of.topic}, partition ${of.details.partition}`, () => <Move {...of} />)
+export function openMove(props: PartitionProps): void {
+  openDialog(`Move replicas of ${props.topic}, partition ${props.details.partition}`, () => <Move {...props} />)
 }
 
 function Move({ topic, details: { partition, replicas, logBytes } }: PartitionProps) {
@@ -57,14 +59,14 @@ function Move({ topic, details: { partition, replicas, logBytes } }: PartitionPr
   const ids = typed.split(',').map((id) => Number(id.trim() || Number.NaN))
   const preview = async (): Promise<Preview> => {
     await callApi('movePartition', { topic, partition, dryRun: true }, { replicas: ids })
-    const fresh = ids.filter((id) => !current.includes(id))
-    if (fresh.length === 0) return { text: 'Copies nothing: only the order changes, or replicas are removed.' }
-    const size = logBytes === null ? 'The log' : bytesText(logBytes * fresh.length)
-    return { text: `${size} is copied to broker ${fresh.join(' and ')}. Old replicas are removed last.` }
+    const addedBrokerIds = ids.filter((id) => !current.includes(id))
+    if (addedBrokerIds.length === 0) return { text: 'Copies nothing: only the order changes, or replicas are removed.' }
+    const size = logBytes === null ? 'The log' : bytesText(logBytes * addedBrokerIds.length)
+    return { text: `${size} is copied to broker ${addedBrokerIds.join(' and ')}. Old replicas are removed last.` }
   }
   return (
     <Action
-      state={typed}
+      previewKey={typed}
       preview={preview}
       words={['partition', 'move', topic, partition, '--to', ids.join(',')]}
       button="Move replicas"
@@ -77,8 +79,10 @@ function Move({ topic, details: { partition, replicas, logBytes } }: PartitionPr
   )
 }
 
-export function openDeleteRecords(of: PartitionProps): void {
-  openDialog(`Delete records of ${of.topic}, partition ${of.details.partition}`, () => <DeleteRecords {...of} />)
+export function openDeleteRecords(props: PartitionProps): void {
+  openDialog(`Delete records of ${props.topic}, partition ${props.details.partition}`, () => (
+    <DeleteRecords {...props} />
+  ))
 }
 
 function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset } }: PartitionProps) {
@@ -89,16 +93,16 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset 
     const count = response.logStartOffset - response.previousLogStartOffset
     if (count <= 0) {
       return {
-        text: `Nothing to delete: the log starts at ${whole(response.previousLogStartOffset)}.`,
-        isRefused: true,
+        text: `Nothing to delete: the log starts at ${integerText(response.previousLogStartOffset)}.`,
+        isSubmitDisabled: true,
       }
     }
-    const text = `Deletes ${counted(count, 'offset')} from ${whole(response.previousLogStartOffset)} on, from all replicas. This cannot be undone.`
+    const text = `Deletes ${counted(count, 'offset')} from ${integerText(response.previousLogStartOffset)} on, from all replicas. This cannot be undone.`
     return { text, tone: 'bad', confirm: `${topic}-${partition}` }
   }
   return (
     <Action
-      state={before}
+      previewKey={before}
       preview={preview}
       words={['topic', 'delete-records', topic, '--partition', partition, '--before', parameters.before]}
       button="Delete records"
@@ -109,7 +113,7 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset 
           label="All before offset"
           value={before}
           onInput={setBefore}
-          hint={`The log has offsets ${whole(logStartOffset ?? 0)} to ${whole((endOffset ?? 1) - 1)}. For all of them: end`}
+          hint={`The log has offsets ${integerText(logStartOffset ?? 0)} to ${integerText((endOffset ?? 1) - 1)}. For all of them: end`}
         />
       </div>
     </Action>

@@ -14,7 +14,7 @@ export interface QueueTarget {
   readonly topic: Topic | null
 }
 
-/** The broker's limit per request. */
+/** The most dead letters that the broker moves back to the queue in one request. */
 const REDRIVE_COUNT_MAX = 1000
 
 export function deadTopicOf(queue: string): string {
@@ -32,7 +32,7 @@ export function openConfirmation(
   preview: Preview,
   props: Pick<ActionProps, 'words' | 'button' | 'act'>,
 ): void {
-  openDialog(title, () => <Action state="" preview={() => Promise.resolve(preview)} {...props} />)
+  openDialog(title, () => <Action previewKey="" preview={() => Promise.resolve(preview)} {...props} />)
 }
 
 export function openPause(target: QueueTarget, paused: boolean): void {
@@ -108,10 +108,14 @@ export function openRetry(queue: string, id: string): void {
 export function openRetryAll(queue: string, count: number): void {
   // Stop after `count` jobs. Redriven jobs may fail again meanwhile, so the dead letters might never run out.
   const act = async (): Promise<void> => {
-    for (let left = count; left > 0; ) {
-      const { redrivenCount } = await callApi('redriveJobs', { queue }, { count: Math.min(left, REDRIVE_COUNT_MAX) })
+    for (let remainingCount = count; remainingCount > 0; ) {
+      const { redrivenCount } = await callApi(
+        'redriveJobs',
+        { queue },
+        { count: Math.min(remainingCount, REDRIVE_COUNT_MAX) },
+      )
       if (redrivenCount === 0) return
-      left -= redrivenCount
+      remainingCount -= redrivenCount
     }
   }
   openConfirmation(

@@ -2,10 +2,10 @@
 import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
-import { bytesText, counted, perSecond, whole } from '../format/numbers.ts'
+import { bytesText, counted, integerText, perSecond } from '../format/numbers.ts'
 import { withoutUnit, withUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
-import { go, to, toTopic } from '../frame/router.ts'
+import { navigate, pageUrl, toTopic } from '../frame/router.ts'
 import { Action, Field, type Preview } from './action.tsx'
 
 const DEFAULT_PARTITIONS = '3'
@@ -30,7 +30,7 @@ function CreateTopic() {
   }
   return (
     <Action
-      state={JSON.stringify(request)}
+      previewKey={JSON.stringify(request)}
       preview={preview}
       words={[
         ...['topic', 'create', name, '--partitions', partitions],
@@ -39,7 +39,7 @@ function CreateTopic() {
       button="Create topic"
       act={async () => {
         await callApi('createTopic', {}, request)
-        go(toTopic(name))
+        navigate(toTopic(name))
       }}
     >
       <div class="form">
@@ -79,7 +79,7 @@ function AddPartitions({ topic: { name, partitionCount } }: { readonly topic: To
   }
   return (
     <Action
-      state={total}
+      previewKey={total}
       preview={preview}
       words={['topic', 'add-partitions', name, '--partitions', total]}
       button="Add partitions"
@@ -106,7 +106,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
   const preview = async (): Promise<Preview> => {
     const { deletedBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
     const after = isUnset ? inherited : next
-    if (after === value && !isUnset) return { text: 'No change.', isRefused: true }
+    if (after === value && !isUnset) return { text: 'No change.', isSubmitDisabled: true }
     if (deletedBytes !== null && deletedBytes > 0) {
       return {
         text: `Deletes about ${bytesText(deletedBytes)} of records in all replicas together. This cannot be undone.`,
@@ -119,7 +119,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
   const list = type === 'boolean' ? ['true', 'false'] : choices
   return (
     <Action
-      state={JSON.stringify(request)}
+      previewKey={JSON.stringify(request)}
       preview={preview}
       words={['topic', 'alter', topic, ...(isUnset ? ['--unset', name] : ['--config', `${name}=${next}`])]}
       button="Change setting"
@@ -167,20 +167,20 @@ function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
             ? `Producers still write ${perSecond(recordsInPerSecond).text} records/s. `
             : 'No producer writes to it. '}
           {groups.length > 0 &&
-            `${whole(groups.length)} ${groups.length === 1 ? 'group reads' : 'groups read'} it: ${groups.join(', ')}.`}
+            `${integerText(groups.length)} ${groups.length === 1 ? 'group reads' : 'groups read'} it: ${groups.join(', ')}.`}
         </p>
       ),
     }
   }
   return (
     <Action
-      state=""
+      previewKey=""
       preview={preview}
       words={['topic', 'delete', name]}
       button="Delete topic"
       act={async () => {
         await callApi('deleteTopic', { topic: name, topicId })
-        go(to(['topics']))
+        navigate(pageUrl(['topics']))
       }}
     />
   )

@@ -1,9 +1,9 @@
 /** Sends requests to the broker that served the console. */
 import type { ApiError, ErrorAnswer } from '@stratalog/proto/http-api'
-import { noteResponse, noteUnreachable } from './connection.ts'
+import { recordResponse, recordUnreachable } from './connection.ts'
 import { type Body, type OperationId, type Parameters, type ResponseBody, requestLine } from './operations.ts'
 import { ROOT } from './root.ts'
-import { needLogin } from './session.ts'
+import { requireLogin } from './session.ts'
 
 const TIMEOUT_MS = 30_000
 /**
@@ -25,7 +25,7 @@ export class ApiResponseError extends Error {
 /** No broker responded. */
 export class UnreachableError extends Error {}
 
-export function addressOf<Id extends OperationId>(id: Id, parameters: Parameters<Id>): string {
+export function urlOf<Id extends OperationId>(id: Id, parameters: Parameters<Id>): string {
   return new URL(requestLine(id, parameters).path, ROOT).href
 }
 
@@ -37,12 +37,12 @@ export async function callApi<Id extends OperationId>(
   signal?: AbortSignal,
 ): Promise<ResponseBody<Id>> {
   const { method, path } = requestLine(id, parameters)
-  const limit = AbortSignal.timeout(TIMEOUT_MS)
+  const timeoutSignal = AbortSignal.timeout(TIMEOUT_MS)
   const init: RequestInit = {
     method,
     headers: body === null ? CONSOLE_HEADERS : { ...CONSOLE_HEADERS, 'content-type': 'application/json' },
     body: body === null ? null : JSON.stringify(body),
-    signal: signal === undefined ? limit : AbortSignal.any([signal, limit]),
+    signal: signal === undefined ? timeoutSignal : AbortSignal.any([signal, timeoutSignal]),
   }
   let response: Response
   let text: string
@@ -51,26 +51,26 @@ export async function callApi<Id extends OperationId>(
     text = await response.text()
   } catch (cause) {
     if (signal?.aborted) throw cause
-    noteUnreachable()
+    recordUnreachable()
     throw new UnreachableError('No broker responds.', { cause })
   }
   return readResponse(id, response, text)
 }
 
 function readResponse<Id extends OperationId>(id: Id, response: Response, text: string): ResponseBody<Id> {
-  const answer = parse(text)
+  const responseBody = parse(text)
   if (response.ok) {
-    noteResponse(response.headers.get('date'))
-    return answer as ResponseBody<Id>
+    recordResponse(response.headers.get('date'))
+    return responseBody as ResponseBody<Id>
   }
-  const error = (answer as Partial<ErrorAnswer> | null)?.error
+  const error = (responseBody as Partial<ErrorAnswer> | null)?.error
   if (error === undefined) {
     // The response is from a proxy that cannot reach a broker.
-    noteUnreachable()
+    recordUnreachable()
     throw new UnreachableError(`The response has status ${response.status} and is not from a broker.`)
   }
-  noteResponse(response.headers.get('date'))
-  if (response.status === 401 && id !== 'logIn') needLogin()
+  recordResponse(response.headers.get('date'))
+  if (response.status === 401 && id !== 'logIn') requireLogin()
   throw new ApiResponseError(error)
 }
 

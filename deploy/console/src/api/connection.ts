@@ -12,64 +12,65 @@ export interface Outage {
   readonly nextTryAtMs: number
 }
 
-const lost = signal<Outage | null>(null)
-const skew = signal(0)
+const outageSignal = signal<Outage | null>(null)
+const skewMs = signal(0)
 const clock = signal(Date.now())
 /** `Date` headers have a resolution of one second, so smaller differences are ignored. */
 const SKEW_MIN_MS = 2000
 
 /** The current outage; null while the broker responds. */
-export const outage: ReadonlySignal<Outage | null> = lost
+export const outage: ReadonlySignal<Outage | null> = outageSignal
 
 let sendProbe: () => Promise<unknown> = () => Promise.resolve()
 let timer: ReturnType<typeof setTimeout> | undefined
-let tries = 0
+let failedProbeCount = 0
 
 /**
  * Sets the probe that is sent during an outage.
  *
- * @param attempt sends any request. The API client reports its outcome to {@link noteResponse} or
- * {@link noteUnreachable}.
+ * @param attempt sends any request. The API client reports its outcome to {@link recordResponse} or
+ * {@link recordUnreachable}.
  */
 export function setProbe(attempt: () => Promise<unknown>): void {
   sendProbe = attempt
 }
 
-export function noteResponse(date: string | null): void {
+/** Ends any outage, and updates the clock skew from the response's `Date` header. */
+export function recordResponse(date: string | null): void {
   const serverMs = date === null ? Number.NaN : Date.parse(date) + 500
   const difference = serverMs - Date.now()
-  if (!Number.isNaN(difference)) skew.value = Math.abs(difference) < SKEW_MIN_MS ? 0 : difference
-  if (lost.peek() === null) return
+  if (!Number.isNaN(difference)) skewMs.value = Math.abs(difference) < SKEW_MIN_MS ? 0 : difference
+  if (outageSignal.peek() === null) return
   clearTimeout(timer)
-  tries = 0
-  lost.value = null
+  failedProbeCount = 0
+  outageSignal.value = null
 }
 
-export function noteUnreachable(): void {
-  const known = lost.peek()
+export function recordUnreachable(): void {
+  const currentOutage = outageSignal.peek()
   const nowMs = currentTime()
-  if (known !== null && known.nextTryAtMs > nowMs) return
-  const delayMs = retryDelayMs(tries++)
-  lost.value = { sinceMs: known?.sinceMs ?? nowMs, nextTryAtMs: nowMs + delayMs }
+  if (currentOutage !== null && currentOutage.nextTryAtMs > nowMs) return
+  const delayMs = retryDelayMs(failedProbeCount++)
+  outageSignal.value = { sinceMs: currentOutage?.sinceMs ?? nowMs, nextTryAtMs: nowMs + delayMs }
   clearTimeout(timer)
   timer = setTimeout(retryNow, delayMs)
 }
 
 export function retryNow(): void {
-  const known = lost.peek()
-  if (known !== null) lost.value = { ...known, nextTryAtMs: 0 }
+  const currentOutage = outageSignal.peek()
+  if (currentOutage !== null) outageSignal.value = { ...currentOutage, nextTryAtMs: 0 }
   // The request records its own failure.
   sendProbe().catch(() => undefined)
 }
 
 /** Returns the cluster's time. It ticks once per second and re-renders the components that read it. */
 export function now(): number {
-  return clock.value + skew.value
+  return clock.value + skewMs.value
 }
 
 /** Like {@link now}, but does not cause re-rendering. */
 export function currentTime(): number {
-  return Date.now() + skew.peek()
+  return Date.now() + skewMs.peek()
 }
 
 setInterval(() => {

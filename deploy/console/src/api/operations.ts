@@ -89,13 +89,18 @@ export type OperationId = keyof typeof ROUTES
 export type ResponseBody<Id extends OperationId> = AllOperations[Id]['answer']
 export type Body<Id extends OperationId> = AllOperations[Id]['body']
 
-type NamesIn<Path extends string> = Path extends `${string}{${infer Name}}${infer Rest}` ? Name | NamesIn<Rest> : never
-type All<Id extends OperationId> = AllOperations[Id]['parameters']
+type PathParameterNames<Path extends string> = Path extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | PathParameterNames<Rest>
+  : never
+type AllParameters<Id extends OperationId> = AllOperations[Id]['parameters']
 /**
  * An operation's parameters. Path parameters are required. The rest are optional here, and the broker validates them.
  */
-export type Parameters<Id extends OperationId> = Pick<All<Id>, NamesIn<(typeof ROUTES)[Id]> & keyof All<Id>> &
-  Partial<All<Id>>
+export type Parameters<Id extends OperationId> = Pick<
+  AllParameters<Id>,
+  PathParameterNames<(typeof ROUTES)[Id]> & keyof AllParameters<Id>
+> &
+  Partial<AllParameters<Id>>
 
 export interface RequestLine {
   readonly method: string
@@ -105,12 +110,12 @@ export interface RequestLine {
 
 export function requestLine<Id extends OperationId>(id: Id, parameters: Parameters<Id>): RequestLine {
   const [method, template] = ROUTES[id].split(' ') as [string, string]
-  const rest = new URLSearchParams()
+  const query = new URLSearchParams()
   let path = template.slice(1)
   for (const [name, value] of Object.entries(parameters)) {
     if (value === undefined) continue
     if (path.includes(`{${name}}`)) path = path.replace(`{${name}}`, encodeURIComponent(String(value)))
-    else rest.set(name, String(value))
+    else query.set(name, String(value))
   }
-  return { method, path: rest.size === 0 ? path : `${path}?${rest}` }
+  return { method, path: query.size === 0 ? path : `${path}?${query}` }
 }

@@ -1,8 +1,8 @@
 /** The backoff for an unresponsive broker: 2 s at first, 15 s at most. */
 
-const FIRST_MS = 2000
-const LONGEST_MS = 15_000
+const FIRST_DELAY_MS = 2000
+const DELAY_MS_MAX = 15_000
 
 export function retryDelayMs(failures: number): number {
-  return Math.min(LONGEST_MS, FIRST_MS * 2 ** failures)
+  return Math.min(DELAY_MS_MAX, FIRST_DELAY_MS * 2 ** failures)
 }

@@ -14,9 +14,9 @@ export function setSession(next: Session): void {
 }
 
 /** Called when a request fails for lack of authentication: the session has expired or never existed. */
-export function needLogin(): void {
-  const known = current.peek()
-  if (known !== null && !known.mustLogIn) current.value = { ...known, user: null, mustLogIn: true, rights: [] }
+export function requireLogin(): void {
+  const previous = current.peek()
+  if (previous !== null && !previous.mustLogIn) current.value = { ...previous, user: null, mustLogIn: true, rights: [] }
 }
 
 /** Whether the console offers changes at all. The broker still authorizes each request. */

@@ -45,7 +45,8 @@ export class Source<Data> {
     return this.#subscriberCount > 0
   }
 
-  use(): () => void {
+  /** Starts polling when the first subscriber arrives. Returns a function that unsubscribes. */
+  subscribe(): () => void {
     if (this.#subscriberCount++ === 0) void this.refresh()
     return () => {
       if (--this.#subscriberCount === 0) clearTimeout(this.#timer)
@@ -98,11 +99,11 @@ export function useSource<Data>(
   sources.delete(key)
   sources.set(key, source)
   useEffect(() => {
-    const end = source.use()
+    const unsubscribe = source.subscribe()
     return () => {
-      end()
+      unsubscribe()
       const unused = [...sources].filter(([, each]) => !each.isUsed)
-      for (const [old] of unused.slice(0, Math.max(0, unused.length - UNUSED_MAX))) sources.delete(old)
+      for (const [evictedKey] of unused.slice(0, Math.max(0, unused.length - UNUSED_MAX))) sources.delete(evictedKey)
     }
   }, [source])
   return source

@@ -12,23 +12,23 @@ const POLL_INTERVAL_MS = 60_000
 const DEBOUNCE_MS = 200
 
 export interface Trends {
-  readonly of: (name: string) => Values
+  readonly valuesOf: (name: string) => Values
   /** Call this when the visible names change. */
-  readonly show: (names: readonly string[]) => void
+  readonly setVisibleNames: (names: readonly string[]) => void
 }
 
 export function useTrends(kind: Kind): Trends {
   const [names, setNames] = useState('')
   // Trends that are already drawn stay visible while others are fetched.
-  const known = useRef<TrendList[Kind]>({})
+  const loadedTrends = useRef<TrendList[Kind]>({})
   const load = async (): Promise<TrendList[Kind]> =>
     names === '' ? {} : (await callApi('listTrends', { [kind]: names }))[kind]
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined)
   const source = useSource(`trends ${kind} ${names}`, load, POLL_INTERVAL_MS)
-  Object.assign(known.current, source.data.value)
+  Object.assign(loadedTrends.current, source.data.value)
   return {
-    of: (name) => known.current[name] ?? [],
-    show: (next) => {
+    valuesOf: (name) => loadedTrends.current[name] ?? [],
+    setVisibleNames: (next) => {
       clearTimeout(timer.current)
       timer.current = setTimeout(() => setNames(next.slice(0, NAMES_MAX).map(escapeListItem).join(',')), DEBOUNCE_MS)
     },

@@ -5,13 +5,13 @@ const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 
-const STEPS: readonly (readonly [size: number, unit: string])[] = [
+const DISPLAY_UNITS: readonly (readonly [size: number, unit: string])[] = [
   [DAY, 'd'],
   [HOUR, 'h'],
   [MINUTE, 'min'],
   [SECOND, 's'],
 ]
-const UNITS: Readonly<Record<string, number>> = {
+const MS_BY_UNIT: Readonly<Record<string, number>> = {
   ms: 1,
   s: SECOND,
   sec: SECOND,
@@ -26,16 +26,16 @@ const UNITS: Readonly<Record<string, number>> = {
 export function durationText(ms: number): string {
   if (ms > 0 && ms < 995) return `${Math.max(1, Math.round(ms))} ms`
   const rounded = Math.round(ms / SECOND) * SECOND
-  const first = STEPS.findIndex(([size]) => rounded >= size)
+  const first = DISPLAY_UNITS.findIndex(([size]) => rounded >= size)
   if (first === -1) return '0 s'
-  const [size, unit] = STEPS[first]!
-  const [nextSize, nextUnit] = STEPS[first + 1] ?? [1, '']
+  const [size, unit] = DISPLAY_UNITS[first]!
+  const [nextSize, nextUnit] = DISPLAY_UNITS[first + 1] ?? [1, '']
   const count = Math.floor(rounded / size)
-  const rest = nextUnit === '' ? 0 : Math.floor((rounded % size) / nextSize)
-  return rest === 0 ? `${count} ${unit}` : `${count} ${unit} ${rest} ${nextUnit}`
+  const nextCount = nextUnit === '' ? 0 : Math.floor((rounded % size) / nextSize)
+  return nextCount === 0 ? `${count} ${unit}` : `${count} ${unit} ${nextCount} ${nextUnit}`
 }
 
-/** `12m`, `2 h ago`, `1d12h` or `90 s`, in ms; null for anything else. */
+/** Parses a duration such as `12m`, `2 h ago`, `1d12h` or `90 s` to ms; null for anything else. */
 export function parseDuration(text: string): number | null {
   const parts = text
     .toLowerCase()
@@ -44,7 +44,7 @@ export function parseDuration(text: string): number | null {
   if (!/^(\d+(?:\.\d+)?[a-z]+)+$/.test(parts)) return null
   let sum = 0
   for (const [, count, unit] of parts.matchAll(/([\d.]+)([a-z]+)/g)) {
-    const size = UNITS[unit!]
+    const size = MS_BY_UNIT[unit!]
     if (size === undefined) return null
     sum += Number(count) * size
   }

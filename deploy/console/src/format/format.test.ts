@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandLine } from './command-line.ts'
 import { durationText, parseDuration } from './durations.ts'
-import { bytesText, perSecond, shortCount, signed, threeDigits, whole } from './numbers.ts'
+import { bytesText, integerText, perSecond, shortCount, signed, threeDigits } from './numbers.ts'
 import { clockText, longTime, parseTime, shortTime } from './times.ts'
 import { visibleLines, visibleText } from './visible-text.ts'
 
 const NOW = Date.UTC(2027, 0, 14, 3, 19, 8, 214)
 
 test('counts are shown in full, sizes and rates with three digits', () => {
-  assert.equal(whole(48_211_907), '48,211,907')
+  assert.equal(integerText(48_211_907), '48,211,907')
   assert.equal(signed(-187_197), '−187,197')
   assert.deepEqual([0, 1023, 1024, 1.62 * 1024 ** 4, 1023.7 * 1024].map(bytesText), [
     '0 B',

@@ -22,7 +22,7 @@ function unitsOf(unit: SettingUnit): readonly (readonly [number, string])[] {
   return unit === 'ms' ? TIMES : SIZES
 }
 
-/** Uses the largest unit that divides the value; null if the value has no unit or is special, such as -1. */
+/** Formats a value in the largest unit that divides it; null if the value has no unit or is special, such as -1. */
 export function withUnit(value: string, unit: SettingUnit): string | null {
   const number = Number(value)
   const found = unitsOf(unit).find(([size]) => number % size === 0)

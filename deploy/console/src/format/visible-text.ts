@@ -1,6 +1,6 @@
 /** Escapes invisible and bidirectional control characters, because values are untrusted. */
 
-/** Controls, marks that change the direction of writing, and characters without width. */
+/** Matches control characters, bidirectional formatting marks, and zero-width characters. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match them
 const HIDDEN = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g
 const HIDDEN_IN_LINES = new RegExp(HIDDEN.source.replace('\\u0000-\\u001f', '\\u0000-\\u0008\\u000b-\\u001f'), 'g')

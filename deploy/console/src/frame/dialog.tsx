@@ -10,22 +10,22 @@ interface OpenDialog {
   readonly className: string
 }
 
-const open = signal<OpenDialog | null>(null)
+const currentDialog = signal<OpenDialog | null>(null)
 
 export function openDialog(title: string, content: () => ComponentChildren, className = ''): void {
-  open.value = { title, content, className }
+  currentDialog.value = { title, content, className }
 }
 
 export function closeDialog(): void {
-  open.value = null
+  currentDialog.value = null
 }
 
 export function isDialogOpen(): boolean {
-  return open.peek() !== null
+  return currentDialog.peek() !== null
 }
 
 export function DialogHost() {
-  const dialog = open.value
+  const dialog = currentDialog.value
   return dialog === null ? null : <Dialog key={dialog.title} {...dialog} />
 }
 
@@ -52,11 +52,11 @@ export function FormButtons({
 }
 
 function Dialog({ title, content: Content, className }: OpenDialog) {
-  const box = useRef<HTMLDialogElement>(null)
+  const dialogRef = useRef<HTMLDialogElement>(null)
   const { path } = route.value
-  const openedAt = useRef(path)
+  const pathWhenOpened = useRef(path)
   useEffect(() => {
-    const element = box.current!
+    const element = dialogRef.current!
     const opener = document.activeElement
     element.showModal()
     return () => {
@@ -65,17 +65,17 @@ function Dialog({ title, content: Content, className }: OpenDialog) {
     }
   }, [])
   useEffect(() => {
-    if (openedAt.current !== path) closeDialog()
+    if (pathWhenOpened.current !== path) closeDialog()
   }, [path])
   return (
     // A click outside the dialog hits its backdrop and closes it, as does Escape.
     // biome-ignore lint/a11y/useKeyWithClickEvents: the browser closes it with Escape
     <dialog
-      ref={box}
+      ref={dialogRef}
       class={className}
       aria-labelledby="dialog-title"
       onClose={closeDialog}
-      onClick={(event) => event.target === box.current && closeDialog()}
+      onClick={(event) => event.target === dialogRef.current && closeDialog()}
     >
       <h2 id="dialog-title">{title}</h2>
       <Content />

@@ -8,7 +8,7 @@ import { session, sessionError } from '../api/session.ts'
 import { durationText } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
 import { secondText } from '../format/times.ts'
-import { Mark } from '../parts/basics.tsx'
+import { SeverityMark } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 import { DialogHost } from './dialog.tsx'
 import { openKeyList } from './key-list.tsx'
@@ -17,17 +17,17 @@ import { Page, titleOf } from './page.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
 import { letterKeys, type Theme, theme, zone } from './preferences.ts'
-import { route, to } from './router.ts'
+import { pageUrl, route } from './router.ts'
 
 export function Frame() {
-  const user = session.value
+  const currentSession = session.value
   return (
     <>
       <a class="skip" href="#main">
         Skip to the page
       </a>
-      {user === null || user.mustLogIn ? (
-        <AnonymousLayout>{user !== null && <Login />}</AnonymousLayout>
+      {currentSession === null || currentSession.mustLogIn ? (
+        <AnonymousLayout>{currentSession !== null && <Login />}</AnonymousLayout>
       ) : (
         <MainLayout />
       )}
@@ -43,7 +43,7 @@ function AnonymousLayout({ children }: { readonly children: ComponentChildren })
       <header class="bar">
         <Brand name="Stratalog" />
       </header>
-      <Notice cluster={null} />
+      <OutageNotice cluster={null} />
       <main id="main">
         {sessionError.value !== null && <ErrorMessage error={sessionError.value} />}
         {children}
@@ -56,14 +56,14 @@ function MainLayout() {
   const { data } = useCluster()
   const cluster = data.value
   const { path } = route.value
-  const problems = cluster?.problems.length ?? 0
+  const problemCount = cluster?.problems.length ?? 0
   useEffect(() => {
-    document.title = `${titleOf(path)}${problems === 0 ? '' : ` (${counted(problems, 'problem')})`}`
-  }, [path, problems])
+    document.title = `${titleOf(path)}${problemCount === 0 ? '' : ` (${counted(problemCount, 'problem')})`}`
+  }, [path, problemCount])
   return (
     <>
-      <Bar cluster={cluster} />
-      <Notice cluster={cluster} />
+      <NavigationBar cluster={cluster} />
+      <OutageNotice cluster={cluster} />
       <main id="main" class={outage.value === null ? '' : 'stale'}>
         <Page path={path} />
       </main>
@@ -74,7 +74,7 @@ function MainLayout() {
 
 function Brand({ name }: { readonly name: string }) {
   return (
-    <a href={to([])} class="brand">
+    <a href={pageUrl([])} class="brand">
       <svg width="18" height="16" aria-hidden="true">
         <rect y="1" width="18" height="3" />
         <rect y="6.5" width="13" height="3" />
@@ -85,7 +85,7 @@ function Brand({ name }: { readonly name: string }) {
   )
 }
 
-function Bar({ cluster }: { readonly cluster: Cluster | null }) {
+function NavigationBar({ cluster }: { readonly cluster: Cluster | null }) {
   const [page = ''] = route.value.path
   const problems = cluster?.problems ?? []
   const isUrgent = problems.some(({ severity }) => severity === 'urgent')
@@ -94,15 +94,15 @@ function Bar({ cluster }: { readonly cluster: Cluster | null }) {
       <Brand name={cluster?.name || 'Stratalog'} />
       <nav aria-label="Pages">
         {PAGES.map(({ path, name }) => (
-          <a key={path} href={to(path === '' ? [] : [path])} aria-current={path === page ? 'page' : undefined}>
+          <a key={path} href={pageUrl(path === '' ? [] : [path])} aria-current={path === page ? 'page' : undefined}>
             {name}
           </a>
         ))}
       </nav>
       <span class="grow" />
       {problems.length > 0 && page !== '' && (
-        <a href={to([])} class={isUrgent ? 'alarm bad' : 'alarm'}>
-          <Mark tone={isUrgent ? 'bad' : 'warn'} />
+        <a href={pageUrl([])} class={isUrgent ? 'alarm bad' : 'alarm'}>
+          <SeverityMark tone={isUrgent ? 'bad' : 'warn'} />
           {counted(problems.length, 'problem')}
         </a>
       )}
@@ -114,19 +114,19 @@ function Bar({ cluster }: { readonly cluster: Cluster | null }) {
 }
 
 /** Warns that the page is stale, and links to the consoles of other brokers. */
-function Notice({ cluster }: { readonly cluster: Cluster | null }) {
-  const lost = outage.value
+function OutageNotice({ cluster }: { readonly cluster: Cluster | null }) {
+  const currentOutage = outage.value
   const others = (cluster?.brokers ?? []).filter(
     ({ brokerId, host, state }) => brokerId !== cluster?.brokerId && host !== null && state !== 'unreachable',
   )
   return (
     <div class="notice" role="status">
-      {lost !== null && (
+      {currentOutage !== null && (
         <p>
-          <Mark tone="warn" />
+          <SeverityMark tone="warn" />
           This broker does not respond
-          {cluster !== null && `. The page shows the state as of ${secondText(lost.sinceMs, zone.value)}`}
-          {`. Next try ${lost.nextTryAtMs > now() ? `in ${durationText(Math.ceil((lost.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
+          {cluster !== null && `. The page shows the state as of ${secondText(currentOutage.sinceMs, zone.value)}`}
+          {`. Next try ${currentOutage.nextTryAtMs > now() ? `in ${durationText(Math.ceil((currentOutage.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
           <button type="button" class="quiet" onClick={retryNow}>
             Try now
           </button>

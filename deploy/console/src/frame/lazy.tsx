@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { Verdict } from '../parts/basics.tsx'
+import { StatusMessage } from '../parts/basics.tsx'
 import { Placeholder } from '../parts/section.tsx'
 
 type LazyPages = typeof import('../pages/lazy-pages.ts')
@@ -19,11 +19,11 @@ export function Lazy({ children }: { readonly children: (pages: LazyPages) => Co
   if (loaded === 'loading') return <Placeholder rows={8} />
   if (loaded !== 'failed') return <>{children(loaded)}</>
   return (
-    <Verdict tone="bad" label="Error">
+    <StatusMessage tone="bad" label="Error">
       This page could not be loaded: the broker is unreachable, or it was upgraded.{' '}
       <button type="button" class="quiet" onClick={() => location.reload()}>
         Reload
       </button>
-    </Verdict>
+    </StatusMessage>
   )
 }

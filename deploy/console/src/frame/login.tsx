@@ -3,7 +3,7 @@ import type { ApiError } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { ApiResponseError, callApi } from '../api/client.ts'
 import { session } from '../api/session.ts'
-import { PageHead, Verdict } from '../parts/basics.tsx'
+import { PageHead, StatusMessage } from '../parts/basics.tsx'
 import { ErrorMessage } from '../parts/section.tsx'
 
 export function Login() {
@@ -27,10 +27,10 @@ export function Login() {
     <div class="login">
       <PageHead title="Log in" />
       {session.value?.canLogIn === false ? (
-        <Verdict tone="warn">
+        <StatusMessage tone="warn">
           This broker requires a login, but accepts passwords only over TLS or from its own host, and only if{' '}
           <code>sasl.enabled.mechanisms</code> has PLAIN.
-        </Verdict>
+        </StatusMessage>
       ) : (
         <form class="form" onSubmit={logIn}>
           <label for="user">User</label>

@@ -8,7 +8,7 @@ import { Topics } from '../pages/topics.tsx'
 import { PageHead } from '../parts/basics.tsx'
 import { Lazy } from './lazy.tsx'
 import { PAGES } from './pages.ts'
-import { to } from './router.ts'
+import { pageUrl } from './router.ts'
 
 export function Page({ path }: { readonly path: readonly string[] }) {
   const [page = '', item, tab = '', part = null] = path
@@ -35,7 +35,7 @@ export function Page({ path }: { readonly path: readonly string[] }) {
       return (
         <>
           <PageHead title="Page not found" />
-          <a href={to([])}>Overview</a>
+          <a href={pageUrl([])}>Overview</a>
         </>
       )
   }

@@ -4,11 +4,11 @@
  */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
-import { whole } from '../format/numbers.ts'
+import { integerText } from '../format/numbers.ts'
 import { parseTopicPosition } from '../records/record-position.ts'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { PAGES } from './pages.ts'
-import { go, to, toBroker, toGroup, toQueue, toRecord, toTopic } from './router.ts'
+import { navigate, pageUrl, toBroker, toGroup, toQueue, toRecord, toTopic } from './router.ts'
 
 interface Target {
   readonly kind: string
@@ -25,21 +25,21 @@ export function openPalette(): void {
 
 function Palette() {
   const [text, setText] = useState('')
-  const [chosen, setChosen] = useState(0)
-  const others = useOthers()
+  const [selectedIndex, setSelectedIndex] = useState(0)
+  const others = useNonTopicTargets()
   const topics = useTopics(text)
   const found = targetsFor(text, [...topics, ...others])
-  const current = Math.min(chosen, found.length - 1)
+  const current = Math.min(selectedIndex, found.length - 1)
   const open = (target: Target | undefined): void => {
     if (target === undefined) return
     closeDialog()
-    go(target.address)
+    navigate(target.address)
   }
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
     if (step !== undefined) {
       event.preventDefault()
-      setChosen((current + step + found.length) % Math.max(1, found.length))
+      setSelectedIndex((current + step + found.length) % Math.max(1, found.length))
     } else if (event.key === 'Enter') open(found[current])
   }
   return (
@@ -57,7 +57,7 @@ function Palette() {
         value={text}
         onInput={(event) => {
           setText(event.currentTarget.value)
-          setChosen(0)
+          setSelectedIndex(0)
         }}
         onKeyDown={onKeyDown}
       />
@@ -88,7 +88,7 @@ function targetsFor(text: string, all: readonly Target[]): Target[] {
   const position = parseTopicPosition(text)
   if (position !== null) {
     const { topic, partition, offset } = position
-    const name = `${topic}, partition ${partition}, offset ${whole(offset)}`
+    const name = `${topic}, partition ${partition}, offset ${integerText(offset)}`
     return [{ kind: 'record', name, address: toRecord(topic, partition, offset) }]
   }
   const words = text.toLowerCase().split(/\s+/)
@@ -99,26 +99,33 @@ function targetsFor(text: string, all: readonly Target[]): Target[] {
     .slice(0, SHOWN_MAX)
 }
 
-/** Topics are filtered by the broker, because there may be thousands. */
+/** Returns the topics that match the text. The broker filters them, because there may be thousands. */
 function useTopics(text: string): readonly Target[] {
   const [topics, setTopics] = useState<readonly Target[]>([])
   useEffect(() => {
-    const end = new AbortController()
+    const abortController = new AbortController()
     const load = async (): Promise<void> => {
-      const response = await callApi('listTopics', { q: text.trim(), limit: SHOWN_MAX * 3 }, null, end.signal)
+      const response = await callApi(
+        'listTopics',
+        { q: text.trim(), limit: SHOWN_MAX * 3 },
+        null,
+        abortController.signal,
+      )
       setTopics(response.topics.map(({ name }) => ({ kind: 'topic', name, address: toTopic(name) })))
     }
     const timer = setTimeout(() => load().catch(() => undefined), text === '' ? 0 : DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
-      end.abort()
+      abortController.abort()
     }
   }, [text])
   return topics
 }
 
-function useOthers(): readonly Target[] {
-  const pages = useRef(PAGES.map(({ path, name }) => ({ kind: 'page', name, address: to(path === '' ? [] : [path]) })))
+function useNonTopicTargets(): readonly Target[] {
+  const pages = useRef(
+    PAGES.map(({ path, name }) => ({ kind: 'page', name, address: pageUrl(path === '' ? [] : [path]) })),
+  )
   const [groups, setGroups] = useState<readonly Target[]>([])
   const [queues, setQueues] = useState<readonly Target[]>([])
   const [brokers, setBrokers] = useState<readonly Target[]>([])

@@ -7,11 +7,11 @@ export type Theme = 'auto' | 'light' | 'dark'
 /** A signal that is saved in local storage. If storage is disabled, the value lasts until the page is reloaded. */
 function persistedSignal<Value extends string>(name: string, choices: readonly [Value, ...Value[]]): Signal<Value> {
   const key = `stratalog.${name}`
-  let known: string | null = null
+  let storedValue: string | null = null
   try {
-    known = localStorage.getItem(key)
+    storedValue = localStorage.getItem(key)
   } catch {}
-  const choice = signal(choices.find((each) => each === known) ?? choices[0])
+  const choice = signal(choices.find((each) => each === storedValue) ?? choices[0])
   effect(() => {
     const { value } = choice
     try {

@@ -1,7 +1,7 @@
 /** Parses and builds the URLs of console pages, relative to the console's root. */
 
 export interface Route {
-  /** Without the root, decoded: `['topics', 'payments.settled', 'records', '7@48211907']`; empty for the overview. */
+  /** The decoded path segments below the root, such as `['topics', 'orders', 'records']`; empty for the overview. */
   readonly path: readonly string[]
   readonly query: URLSearchParams
 }
@@ -18,7 +18,7 @@ export function parseRoute(url: URL, root: URL): Route {
   }
 }
 
-/** @param query empty values are left out. */
+/** Builds the URL of a page. Empty values of `query` are omitted. */
 export function addressAt(root: URL, path: readonly (string | number)[], query: Query = {}): string {
   const search = new URLSearchParams()
   for (const [name, value] of Object.entries(query)) {

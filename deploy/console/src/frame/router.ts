@@ -7,21 +7,22 @@ const current = signal(parseRoute(new URL(location.href), ROOT))
 
 export const route: ReadonlySignal<Route> = current
 
-export function to(path: readonly (string | number)[], query: Query = {}): string {
+export function pageUrl(path: readonly (string | number)[], query: Query = {}): string {
   return addressAt(ROOT, path, query)
 }
 
-export const toTopic = (topic: string, ...more: (string | number)[]): string => to(['topics', topic, ...more])
-export const toGroup = (group: string): string => to(['groups', group])
+// Each `to…` function returns the URL of a page.
+export const toTopic = (topic: string, ...more: (string | number)[]): string => pageUrl(['topics', topic, ...more])
+export const toGroup = (group: string): string => pageUrl(['groups', group])
 /** @param group omitted from the URL if it is the queue's default group. */
 export const toQueue = (queue: string, group = queue, tab = '', query: Query = {}): string =>
-  to(tab === '' ? ['queues', queue] : ['queues', queue, tab], { group: group === queue ? null : group, ...query })
-export const toBroker = (brokerId: number): string => to(['brokers', brokerId])
+  pageUrl(tab === '' ? ['queues', queue] : ['queues', queue, tab], { group: group === queue ? null : group, ...query })
+export const toBroker = (brokerId: number): string => pageUrl(['brokers', brokerId])
 export const toRecord = (topic: string, partition: number, offset: number): string =>
-  to(['topics', topic, 'records', `${partition}@${offset}`])
+  pageUrl(['topics', topic, 'records', `${partition}@${offset}`])
 
 /** Navigates to a page and focuses its heading. */
-export function go(address: string): void {
+export function navigate(address: string): void {
   if (address === location.pathname + location.search) return
   history.pushState(null, '', address)
   current.value = parseRoute(new URL(location.href), ROOT)
@@ -33,11 +34,11 @@ export function go(address: string): void {
 export function replaceQuery(changes: Query): void {
   const { path, query } = current.peek()
   const next = { ...Object.fromEntries(query), ...changes }
-  history.replaceState(null, '', to(path, next))
+  history.replaceState(null, '', pageUrl(path, next))
   current.value = parseRoute(new URL(location.href), ROOT)
 }
 
-/** Waits two frames, so that the new page is rendered. */
+/** Focuses the page's heading after two frames, when the new page has been rendered. */
 function focusHeading(): void {
   requestAnimationFrame(() =>
     requestAnimationFrame(() => {
@@ -57,7 +58,7 @@ function onClick(event: MouseEvent): void {
   if (url.origin !== location.origin || !url.pathname.startsWith(ROOT.pathname)) return
   if (url.pathname.startsWith(`${ROOT.pathname}v1/`) || url.hash !== '') return
   event.preventDefault()
-  go(url.pathname + url.search)
+  navigate(url.pathname + url.search)
 }
 
 export function startRouter(): void {

@@ -4,7 +4,7 @@ import { openKeyList } from './key-list.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
 import { letterKeys } from './preferences.ts'
-import { go, route, to } from './router.ts'
+import { navigate, pageUrl, route } from './router.ts'
 
 /** Whether the last key was `g`, in which case the next key selects a page. */
 let awaitsPageKey = false
@@ -29,7 +29,7 @@ function onKey(event: KeyboardEvent): void {
   if (awaitsPageKey) {
     awaitsPageKey = false
     const page = PAGES.find((each) => each.key === key)
-    if (page !== undefined) go(to(page.path === '' ? [] : [page.path]))
+    if (page !== undefined) navigate(pageUrl(page.path === '' ? [] : [page.path]))
     return
   }
   const action = ACTIONS[key]
@@ -54,13 +54,13 @@ const ACTIONS: Readonly<Record<string, () => void>> = {
 /** Navigates to the parent page: from a record to its topic, from a topic to the list. */
 function goUp(): void {
   const { path } = route.peek()
-  if (path.length === 4) go(to(path.slice(0, path[2] === 'records' ? 2 : 3)))
-  else go(to(path.length > 1 ? path.slice(0, 1) : []))
+  if (path.length === 4) navigate(pageUrl(path.slice(0, path[2] === 'records' ? 2 : 3)))
+  else navigate(pageUrl(path.length > 1 ? path.slice(0, 1) : []))
 }
 
 function closeRecord(): void {
   const { path, query } = route.peek()
-  if (path[2] === 'records') go(to(path.slice(0, 2), Object.fromEntries(query)))
+  if (path[2] === 'records') navigate(pageUrl(path.slice(0, 2), Object.fromEntries(query)))
 }
 
 /** Moves the focus to the link in the next or previous row. */

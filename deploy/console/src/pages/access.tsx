@@ -8,7 +8,7 @@ import { useSource } from '../api/source.ts'
 import { bytesText, threeDigits } from '../format/numbers.ts'
 import { PageHead, SectionHead } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
-import { Shell } from '../parts/shell.tsx'
+import { CliCommand } from '../parts/shell.tsx'
 import { Table } from '../parts/table.tsx'
 
 const ACL_COLUMNS = [
@@ -62,9 +62,9 @@ const CHECKS: readonly (readonly [text: string, operation: Operation, type: AclR
 /** The permission check: a sentence with inputs, and its result. */
 function AccessCheck() {
   const [user, setUser] = useState('')
-  const [check, setCheck] = useState(1)
+  const [checkIndex, setCheckIndex] = useState(1)
   const [name, setName] = useState('')
-  const [, operation, resourceType] = CHECKS[check]!
+  const [, operation, resourceType] = CHECKS[checkIndex]!
   const isCluster = resourceType === 'cluster'
   const isComplete = user !== '' && (isCluster || name !== '')
   return (
@@ -78,7 +78,11 @@ function AccessCheck() {
         value={user}
         onInput={(event) => setUser(event.currentTarget.value)}
       />
-      <select aria-label="Do what" value={check} onChange={(event) => setCheck(Number(event.currentTarget.value))}>
+      <select
+        aria-label="Do what"
+        value={checkIndex}
+        onChange={(event) => setCheckIndex(Number(event.currentTarget.value))}
+      >
         {CHECKS.map(([text], index) => (
           <option key={text} value={index}>
             {text}
@@ -99,7 +103,7 @@ function AccessCheck() {
       <span role="status">
         {isComplete && (
           <CheckResult
-            key={`${user} ${check} ${name}`}
+            key={`${user} ${checkIndex} ${name}`}
             {...{
               principal: `User:${user}`,
               operation,
@@ -139,7 +143,7 @@ function Acls({ list: { acls } }: { readonly list: AclList }) {
     return (
       <div class="empty">
         <p>No ACLs. Allow a service to write a topic with:</p>
-        <Shell words={['acl', 'add', '--allow', 'USER', '--producer', '--topic', 'TOPIC']} />
+        <CliCommand words={['acl', 'add', '--allow', 'USER', '--producer', '--topic', 'TOPIC']} />
       </div>
     )
   }

@@ -8,8 +8,8 @@ import { currentTime } from '../api/connection.ts'
 import { parseTime } from '../format/times.ts'
 import { closeDialog, FormButtons, openDialog } from '../frame/dialog.tsx'
 import { zone } from '../frame/preferences.ts'
-import { go, to, toRecord, toTopic } from '../frame/router.ts'
-import { Verdict } from '../parts/basics.tsx'
+import { navigate, pageUrl, toRecord, toTopic } from '../frame/router.ts'
+import { StatusMessage } from '../parts/basics.tsx'
 import { sentence } from '../parts/section.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 
@@ -17,7 +17,7 @@ const CHOICES = ['Newest', 'Oldest', 'At a time…', 'At an offset…', 'At a gr
 
 export function BeginMenu({ topic, partition }: { readonly topic: string; readonly partition: number }) {
   const choose = (choice: string): void => {
-    if (choice === CHOICES[0]) go(toTopic(topic))
+    if (choice === CHOICES[0]) navigate(toTopic(topic))
     else if (choice === CHOICES[1]) void openOldest(topic, partition)
     else if (choice === CHOICES[2])
       openPrompt('Go to a time', 'Time, or how long ago', '10 min ago', (text) => timeAddress(topic, text))
@@ -42,21 +42,21 @@ export function BeginMenu({ topic, partition }: { readonly topic: string; readon
   )
 }
 
-/** The first record of a partition that is still there; null if there is none. */
-export async function findOldest(topic: string, partition: number): Promise<string | null> {
+/** Returns the URL of a partition's oldest retained record; null if there is none. */
+export async function oldestRecordUrl(topic: string, partition: number): Promise<string | null> {
   const { records } = await callApi('readRecords', { topic, partition, from: 'earliest', limit: 1 })
   return records[0] === undefined ? null : toRecord(topic, partition, records[0].offset)
 }
 
 async function openOldest(topic: string, partition: number): Promise<void> {
-  const address = await findOldest(topic, partition).catch(() => null)
-  if (address !== null) go(address)
+  const address = await oldestRecordUrl(topic, partition).catch(() => null)
+  if (address !== null) navigate(address)
 }
 
 async function timeAddress(topic: string, text: string): Promise<string> {
   const atMs = parseTime(text, currentTime(), zone.value)
   if (atMs === null) throw new Error('Enter a time like 10 min ago, 03:07 or 2027-01-14 03:07.')
-  return to(['topics', topic], { before: new Date(atMs).toISOString() })
+  return pageUrl(['topics', topic], { before: new Date(atMs).toISOString() })
 }
 
 async function offsetAddress(topic: string, text: string): Promise<string> {
@@ -66,8 +66,8 @@ async function offsetAddress(topic: string, text: string): Promise<string> {
 }
 
 async function openGroups(topic: string): Promise<void> {
-  const answer = await callApi('listTopicGroups', { topic }).catch(() => null)
-  const names = (answer?.groups ?? []).map(({ group }) => group)
+  const response = await callApi('listTopicGroups', { topic }).catch(() => null)
+  const names = (response?.groups ?? []).map(({ group }) => group)
   openPrompt('Go to the offset of a group', 'Group', names[0] ?? '', (group) => groupAddress(topic, group), names)
 }
 
@@ -75,9 +75,9 @@ async function openGroups(topic: string): Promise<void> {
 async function groupAddress(topic: string, group: string): Promise<string> {
   const { partitions } = await callApi('describeGroup', { group })
   const committed = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)
-  const [first] = committed.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
-  if (first === undefined) throw new Error(`${group} has committed no offset of this topic.`)
-  return toRecord(topic, first.partition, first.committedOffset!)
+  const [mostLagging] = committed.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
+  if (mostLagging === undefined) throw new Error(`${group} has committed no offset of this topic.`)
+  return toRecord(topic, mostLagging.partition, mostLagging.committedOffset!)
 }
 
 type ResolveAddress = (text: string) => Promise<string>
@@ -85,32 +85,34 @@ type ResolveAddress = (text: string) => Promise<string>
 function openPrompt(
   title: string,
   label: string,
-  first: string,
-  answer: ResolveAddress,
+  initialText: string,
+  resolveAddress: ResolveAddress,
   choices?: readonly string[],
 ): void {
-  openDialog(title, () => <Prompt label={label} first={first} answer={answer} choices={choices ?? null} />)
+  openDialog(title, () => (
+    <Prompt label={label} initialText={initialText} resolveAddress={resolveAddress} choices={choices ?? null} />
+  ))
 }
 
 function Prompt({
   label,
-  first,
-  answer,
+  initialText,
+  resolveAddress,
   choices,
 }: {
   readonly label: string
-  readonly first: string
-  readonly answer: ResolveAddress
+  readonly initialText: string
+  readonly resolveAddress: ResolveAddress
   readonly choices: readonly string[] | null
 }) {
-  const [text, setText] = useState(first)
+  const [text, setText] = useState(initialText)
   const [problem, setProblem] = useState<string | null>(null)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     try {
-      const address = await answer(text.trim())
+      const address = await resolveAddress(text.trim())
       closeDialog()
-      go(address)
+      navigate(address)
     } catch (error) {
       setProblem(error instanceof ApiResponseError ? sentence(error.message) : (error as Error).message)
     }
@@ -136,7 +138,7 @@ function Prompt({
           </datalist>
         )}
       </div>
-      <div role="status">{problem !== null && <Verdict tone="bad">{problem}</Verdict>}</div>
+      <div role="status">{problem !== null && <StatusMessage tone="bad">{problem}</StatusMessage>}</div>
       <FormButtons submit="Go" />
     </form>
   )

@@ -1,6 +1,6 @@
 /** The table of brokers, with their state, disk usage and load. */
 import type { Broker } from '@stratalog/proto/http-api'
-import { percent, UNKNOWN, wholeOr } from '../format/numbers.ts'
+import { integerOrUnknown, percent, UNKNOWN } from '../format/numbers.ts'
 import { toBroker } from '../frame/router.ts'
 import { Age, Amount, BytesPerSecond, Time } from '../parts/basics.tsx'
 import { Table } from '../parts/table.tsx'
@@ -18,7 +18,7 @@ const COLUMNS = [
   { name: 'Rack', kind: 'p3' },
   { name: 'Uptime', kind: 'num p2' },
 ]
-const NEARLY_FULL = 0.9
+const NEARLY_FULL_FRACTION = 0.9
 
 /** The part of a broker's disk that is in use; null if it is unknown. */
 export function diskUsedFraction({ diskBytes, diskFreeBytes }: Broker): number | null {
@@ -38,8 +38,8 @@ export function BrokerTable({ brokers }: { readonly brokers: readonly Broker[] }
 function BrokerRow({ broker }: { readonly broker: Broker }) {
   const { brokerId, host, port, state, rack, unreachableSinceAtMs } = broker
   const isUnreachable = state === 'unreachable'
-  const share = isUnreachable ? null : diskUsedFraction(broker)
-  const isFull = share !== null && share >= NEARLY_FULL
+  const usedFraction = isUnreachable ? null : diskUsedFraction(broker)
+  const isNearlyFull = usedFraction !== null && usedFraction >= NEARLY_FULL_FRACTION
   return (
     <tr class={isUnreachable ? 'warn' : ''}>
       <td>
@@ -62,12 +62,12 @@ function BrokerRow({ broker }: { readonly broker: Broker }) {
           </span>
         )}
       </td>
-      <td class="num">{isUnreachable ? UNKNOWN : wholeOr(broker.leaderCount)}</td>
-      <td class="num p2">{wholeOr(broker.replicaCount)}</td>
-      <td class={isFull ? 'num warn-text' : 'num'}>
-        {share === null ? UNKNOWN : <Amount of={{ text: percent(share), unit: '%' }} />}
+      <td class="num">{isUnreachable ? UNKNOWN : integerOrUnknown(broker.leaderCount)}</td>
+      <td class="num p2">{integerOrUnknown(broker.replicaCount)}</td>
+      <td class={isNearlyFull ? 'num warn-text' : 'num'}>
+        {usedFraction === null ? UNKNOWN : <Amount quantity={{ text: percent(usedFraction), unit: '%' }} />}
       </td>
-      <td class="p2">{share !== null && <FractionBar of={share} isWarning={isFull} />}</td>
+      <td class="p2">{usedFraction !== null && <FractionBar fraction={usedFraction} isWarning={isNearlyFull} />}</td>
       <td class="num p3">{isUnreachable ? UNKNOWN : <BytesPerSecond value={broker.bytesInPerSecond} />}</td>
       <td class="num p3">{isUnreachable ? UNKNOWN : <BytesPerSecond value={broker.bytesOutPerSecond} />}</td>
       <td class="p3">{rack || UNKNOWN}</td>

@@ -1,15 +1,15 @@
 /** The brokers page: the state of each broker, the effect of one more failure, and the metadata quorum. */
 import type { Broker, Cluster, Problem, Quorum, Replica } from '@stratalog/proto/http-api'
-import { openDecommission, openDrain, openKeep, openUndrain } from '../actions/broker-actions.tsx'
+import { openCancelDecommission, openDecommission, openDrain, openUndrain } from '../actions/broker-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { bytesText, counted, UNKNOWN, whole, wholeOr } from '../format/numbers.ts'
-import { to, toBroker } from '../frame/router.ts'
+import { bytesText, counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
+import { pageUrl, toBroker } from '../frame/router.ts'
 import { PageHead, SectionHead, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
-import { Shell } from '../parts/shell.tsx'
+import { CliCommand } from '../parts/shell.tsx'
 import { Table } from '../parts/table.tsx'
 import { BalanceSection } from './balance.tsx'
 import { BrokerPlots } from './broker-plots.tsx'
@@ -54,9 +54,11 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
  * Summarizes the brokers' state and what would happen if one more failed, which tells the operator how urgent it is.
  */
 function summary({ brokers, partitions }: Cluster): string {
-  const running = brokers.filter(({ state }) => state !== 'unreachable').length
+  const runningCount = brokers.filter(({ state }) => state !== 'unreachable').length
   const counts =
-    running === brokers.length ? `All ${running} are running.` : `${running} of ${brokers.length} are running.`
+    runningCount === brokers.length
+      ? `All ${runningCount} are running.`
+      : `${runningCount} of ${brokers.length} are running.`
   if (partitions.leaderless > 0)
     return `${counts} ${counted(partitions.leaderless, 'partition')} cannot be written or read.`
   if (brokers.length === 1) return 'One broker: if it fails, nothing can be written or read.'
@@ -72,7 +74,7 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
   return (
     <section class="panel" aria-label={`Broker ${brokerId}`}>
       <SectionHead title={`Broker ${brokerId}`}>
-        <a href={to(['brokers'])}>Close</a>
+        <a href={pageUrl(['brokers'])}>Close</a>
       </SectionHead>
       {isUnreachable ? (
         <>
@@ -87,7 +89,7 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
             . Check its process, its host{host !== null && ` (${host})`} and the network. Its log is on its standard
             error.
           </p>
-          <Shell words={['cluster', 'health']} />
+          <CliCommand words={['cluster', 'health']} />
         </>
       ) : (
         <>
@@ -125,7 +127,7 @@ function BrokerButtons({ broker }: { readonly broker: Broker }) {
         </button>
       )}
       {state === 'decommissioning' ? (
-        <button type="button" onClick={() => openKeep(broker)}>
+        <button type="button" onClick={() => openCancelDecommission(broker)}>
           Keep broker…
         </button>
       ) : (
@@ -147,9 +149,9 @@ function QuorumTable({ quorum }: { readonly quorum: Quorum }) {
             <a href={toBroker(replica.brokerId)}>{replica.brokerId}</a>
           </td>
           <td>{quorumRole(replica, leaderEpoch)}</td>
-          <td class="num">{wholeOr(replica.logEndOffset)}</td>
+          <td class="num">{integerOrUnknown(replica.logEndOffset)}</td>
           <td class="num">
-            {replica.role === 'leader' ? '0' : replica.lagOffsets === null ? UNKNOWN : whole(replica.lagOffsets)}
+            {replica.role === 'leader' ? '0' : replica.lagOffsets === null ? UNKNOWN : integerText(replica.lagOffsets)}
           </td>
         </tr>
       ))}

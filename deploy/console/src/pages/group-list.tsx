@@ -1,9 +1,9 @@
 /** The table of consumer groups. Groups that are stuck or far behind come first. */
 import type { Group } from '@stratalog/proto/http-api'
 import { type Trends, useTrends } from '../api/trends.ts'
-import { counted, UNKNOWN, whole, wholeOr } from '../format/numbers.ts'
+import { counted, integerOrUnknown, integerText, UNKNOWN } from '../format/numbers.ts'
 import { toGroup, toQueue } from '../frame/router.ts'
-import { Duration, Mark, type Tone } from '../parts/basics.tsx'
+import { Duration, SeverityMark, type Tone } from '../parts/basics.tsx'
 import { LongTable } from '../parts/long-table.tsx'
 import { Trend } from '../plots/small.tsx'
 
@@ -52,7 +52,7 @@ export function GroupList({ groups }: { readonly groups: readonly Group[] }) {
       keyOf={({ group }) => group}
       toneOf={(group) => toneOfGroup(group) ?? ''}
       cellsOf={(group) => cellsOf(group, trends)}
-      onVisible={trends.show}
+      onVisible={trends.setVisibleNames}
     />
   )
 }
@@ -67,19 +67,19 @@ function cellsOf(group: Group, trends: Trends) {
   const { topics } = group
   return [
     <>
-      {tone !== null && <Mark tone={tone} />}
+      {tone !== null && <SeverityMark tone={tone} />}
       <a href={toGroup(group.group)}>{group.group}</a>
     </>,
     <Duration ms={group.lagMs} />,
-    wholeOr(group.lagRecords),
+    integerOrUnknown(group.lagRecords),
     <Trend
-      values={trends.of(group.group)}
+      values={trends.valuesOf(group.group)}
       tone={tone ?? ''}
-      floor={SMALL_LAG}
+      scaleMin={SMALL_LAG}
       label="Records to read, the last hour"
     />,
     stateOf(group),
-    whole(group.memberCount),
+    integerText(group.memberCount),
     <span class="dim">
       {topics.length === 0 ? UNKNOWN : topics.slice(0, SHOWN_TOPICS).join(', ')}
       {topics.length > SHOWN_TOPICS && ` and ${counted(topics.length - SHOWN_TOPICS, 'more', 'more')}`}

@@ -1,20 +1,20 @@
-/** The page of a consumer group: its members and their partitions. For a stuck group, also the record and the time. */
+/** The page of a consumer group: its members and their partitions, and where and since when it is stuck, if it is. */
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets } from '../actions/group-actions.tsx'
 import { callApi } from '../api/client.ts'
 import { mayChange } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
-import { counted, shortCount, UNKNOWN, whole, wholeOr } from '../format/numbers.ts'
-import { to, toQueue, toRecord, toTopic } from '../frame/router.ts'
-import { Age, Duration, PageHead, SectionHead, Time, Verdict } from '../parts/basics.tsx'
+import { counted, integerOrUnknown, integerText, shortCount, UNKNOWN } from '../format/numbers.ts'
+import { pageUrl, toQueue, toRecord, toTopic } from '../frame/router.ts'
+import { Age, Duration, PageHead, SectionHead, StatusMessage, Time } from '../parts/basics.tsx'
 import { Section, sentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { latest } from '../plots/scale.ts'
 import { TimePlot } from '../plots/time-plot.tsx'
 import { ProblemItem } from './problems.tsx'
 
-const TOPIC = { name: 'Topic', kind: 'p3' }
+const TOPIC_COLUMN = { name: 'Topic', kind: 'p3' }
 const COLUMNS = [
   { name: 'Member' },
   { name: 'Partition', kind: 'num' },
@@ -31,7 +31,7 @@ export function GroupPage({ group }: { readonly group: string }) {
   const details = source.data.value
   return (
     <>
-      <PageHead title={group} above={<a href={to(['groups'])}>Consumer groups</a>}>
+      <PageHead title={group} breadcrumb={<a href={pageUrl(['groups'])}>Consumer groups</a>}>
         <span class="grow" />
         {details !== null && mayChange() && (
           <>
@@ -64,7 +64,7 @@ export function GroupPage({ group }: { readonly group: string }) {
 /** Links to the queues of a queue group. Such a group has workers and jobs, which the queue pages show. */
 function QueueLinks({ details: { group, queues, workerCount } }: { readonly details: GroupDetails }) {
   return (
-    <Verdict>
+    <StatusMessage>
       A queue group with {counted(workerCount, 'connected worker')}. Its jobs, dead letters and controls are in{' '}
       {queues.map((queue, index) => (
         <span key={queue}>
@@ -73,7 +73,7 @@ function QueueLinks({ details: { group, queues, workerCount } }: { readonly deta
         </span>
       ))}
       .
-    </Verdict>
+    </StatusMessage>
   )
 }
 
@@ -88,12 +88,14 @@ function GroupStatus({ details }: { readonly details: GroupDetails }) {
       </ol>
     )
   }
-  const topics = new Set(partitions.map(({ topic }) => topic)).size
-  const scope = `${counted(partitions.length, 'partition')} of ${counted(topics, 'topic')}`
+  const topicCount = new Set(partitions.map(({ topic }) => topic)).size
+  const scope = `${counted(partitions.length, 'partition')} of ${counted(topicCount, 'topic')}`
   return (
     <>
       {members.length === 0 ? (
-        <Verdict tone="warn">No members, so nothing is being read. Committed offsets are kept for now.</Verdict>
+        <StatusMessage tone="warn">
+          No members, so nothing is being read. Committed offsets are kept for now.
+        </StatusMessage>
       ) : (
         <p class="sum">
           {counted(members.length, 'member')}, {scope}
@@ -102,9 +104,9 @@ function GroupStatus({ details }: { readonly details: GroupDetails }) {
       )}
       {members.length > 0 &&
         reasons.map((reason) => (
-          <Verdict key={reason} tone="warn">
+          <StatusMessage key={reason} tone="warn">
             {sentence(reason)}
-          </Verdict>
+          </StatusMessage>
         ))}
     </>
   )
@@ -113,7 +115,7 @@ function GroupStatus({ details }: { readonly details: GroupDetails }) {
 function StallItem({ stall, details }: { readonly stall: Stall; readonly details: GroupDetails }) {
   const { memberId, topic, partition, offset, sinceAtMs } = stall
   const { partitions, stalls } = details
-  const others = partitions.length - stalls.length
+  const otherPartitionCount = partitions.length - stalls.length
   const name = nameOf(details.members.find((member) => member.memberId === memberId) ?? null, memberId)
   const links = [
     <a href={toRecord(topic, partition, offset)}>Open the record</a>,
@@ -126,10 +128,10 @@ function StallItem({ stall, details }: { readonly stall: Stall; readonly details
   return (
     <ProblemItem tone="bad" title={`Stuck on partition ${partition} of ${topic}`} sinceAtMs={sinceAtMs} links={links}>
       <p>
-        <code>{name}</code> has been processing offset <span class="num">{whole(offset)}</span> since{' '}
+        <code>{name}</code> has been processing offset <span class="num">{integerText(offset)}</span> since{' '}
         <Time atMs={sinceAtMs} />. It still sends heartbeats
-        {others > 0 &&
-          `, and ${others === 1 ? 'the other partition makes' : `the other ${others} partitions make`} progress`}
+        {otherPartitionCount > 0 &&
+          `, and ${otherPartitionCount === 1 ? 'the other partition makes' : `the other ${otherPartitionCount} partitions make`} progress`}
         . The usual cause is a record that the consumer cannot handle.
       </p>
     </ProblemItem>
@@ -145,7 +147,7 @@ function LagPlot({ history, details }: { readonly history: History | null; reado
       values={history.lagRecords}
       endAtMs={history.endAtMs}
       measure="count"
-      show={(value, isShort) => (isShort ? shortCount(value) : whole(value))}
+      show={(value, isShort) => (isShort ? shortCount(value) : integerText(value))}
       height={132}
       isBad={stall !== undefined}
       hasTimes
@@ -166,7 +168,7 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
   const { members, partitions, stalls } = details
   const owners: (GroupMember | null)[] = [...members, null]
   const topics = new Set(partitions.map(({ topic }) => topic))
-  const hasTopics = topics.size > 1
+  const hasTopicColumn = topics.size > 1
   if (partitions.length === 0 && members.length === 0) return null
   return (
     <>
@@ -180,7 +182,7 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
       </SectionHead>
       <Table
         label="Partitions by member"
-        columns={hasTopics ? COLUMNS.toSpliced(1, 0, TOPIC) : COLUMNS}
+        columns={hasTopicColumn ? COLUMNS.toSpliced(1, 0, TOPIC_COLUMN) : COLUMNS}
         className="owners"
       >
         {owners.map((owner) => {
@@ -192,7 +194,7 @@ function Assignment({ details }: { readonly details: GroupDetails }) {
               owner={owner}
               partitions={ownedPartitions}
               stalls={stalls}
-              hasTopics={hasTopics}
+              hasTopicColumn={hasTopicColumn}
             />
           )
         })}
@@ -205,13 +207,13 @@ function OwnerRows({
   owner,
   partitions,
   stalls,
-  hasTopics,
+  hasTopicColumn,
 }: {
   readonly owner: GroupMember | null
   readonly partitions: readonly GroupPartition[]
   readonly stalls: readonly Stall[]
   /** Whether to show a topic column, because the group reads several topics. */
-  readonly hasTopics: boolean
+  readonly hasTopicColumn: boolean
 }) {
   const head = (
     <th scope="rowgroup" rowSpan={Math.max(1, partitions.length)} class="owner">
@@ -248,7 +250,7 @@ function OwnerRows({
             class={`${isStuck ? 'bad' : ''} ${index === 0 ? 'first' : ''}`}
           >
             {index === 0 && head}
-            <PartitionCells partition={partition} hasTopic={hasTopics} />
+            <PartitionCells partition={partition} hasTopicColumn={hasTopicColumn} />
           </tr>
         )
       })}
@@ -258,15 +260,15 @@ function OwnerRows({
 
 function PartitionCells({
   partition: each,
-  hasTopic,
+  hasTopicColumn,
 }: {
   readonly partition: GroupPartition
-  readonly hasTopic: boolean
+  readonly hasTopicColumn: boolean
 }) {
   const { topic, partition, committedOffset, committedAtMs, endOffset } = each
   return (
     <>
-      {hasTopic && (
+      {hasTopicColumn && (
         <td class="p3">
           <a href={toTopic(topic)}>{topic}</a>
         </td>
@@ -276,13 +278,13 @@ function PartitionCells({
       </td>
       <td class="num">
         {committedOffset === null || committedOffset >= (endOffset ?? 0) ? (
-          wholeOr(committedOffset)
+          integerOrUnknown(committedOffset)
         ) : (
-          <a href={toRecord(topic, partition, committedOffset)}>{whole(committedOffset)}</a>
+          <a href={toRecord(topic, partition, committedOffset)}>{integerText(committedOffset)}</a>
         )}
       </td>
-      <td class="num p2">{wholeOr(endOffset)}</td>
-      <td class="num">{wholeOr(each.lagRecords)}</td>
+      <td class="num p2">{integerOrUnknown(endOffset)}</td>
+      <td class="num">{integerOrUnknown(each.lagRecords)}</td>
       <td class="num p2">
         <Duration ms={each.lagMs} />
       </td>

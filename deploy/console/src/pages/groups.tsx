@@ -3,40 +3,42 @@ import type { Group, GroupList as GroupAnswer } from '@stratalog/proto/http-api'
 import { useRef } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
-import { whole } from '../format/numbers.ts'
+import { integerText } from '../format/numbers.ts'
 import { replaceQuery } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
-import { Shell } from '../parts/shell.tsx'
-import { inOrder } from '../parts/steady-order.ts'
+import { CliCommand } from '../parts/shell.tsx'
+import { inPreviousOrder } from '../parts/steady-order.ts'
 import { byUrgency, GroupList, toneOfGroup } from './group-list.tsx'
 
 export function Groups() {
   const source = useSource('groups', () => callApi('listGroups', {}))
   const groups = source.data.value?.groups ?? []
-  const late = groups.filter((group) => toneOfGroup(group) !== null).length
+  const unhealthyCount = groups.filter((group) => toneOfGroup(group) !== null).length
   return (
     <>
       <PageHead title="Consumer groups">
         {groups.length > 0 && (
           <p class="sum">
-            {whole(groups.length)},{' '}
-            {late === 0 ? 'all keep up' : `${whole(late)} ${late === 1 ? 'needs' : 'need'} attention`}
+            {integerText(groups.length)},{' '}
+            {unhealthyCount === 0
+              ? 'all keep up'
+              : `${integerText(unhealthyCount)} ${unhealthyCount === 1 ? 'needs' : 'need'} attention`}
           </p>
         )}
       </PageHead>
       <Section source={source} rows={12}>
-        {(data) => <FilteredGroups answer={data} />}
+        {(data) => <FilteredGroups response={data} />}
       </Section>
     </>
   )
 }
 
-function FilteredGroups({ answer: { groups, errors } }: { readonly answer: GroupAnswer }) {
+function FilteredGroups({ response: { groups, errors } }: { readonly response: GroupAnswer }) {
   const order = useRef<readonly string[]>([])
   const keyOf = ({ group }: Group): string => group
-  const sorted = inOrder([...groups].sort(byUrgency), keyOf, order.current)
+  const sorted = inPreviousOrder([...groups].sort(byUrgency), keyOf, order.current)
   order.current = sorted.map(keyOf)
   const matches = matcher(filterText())
   const found = sorted.filter(({ group, topics }) => matches(`${group} ${topics.join(' ')}`))
@@ -44,7 +46,7 @@ function FilteredGroups({ answer: { groups, errors } }: { readonly answer: Group
     return (
       <div class="empty">
         <p>No consumer groups yet. Start one with:</p>
-        <Shell words={['consume', 'TOPIC', '--group', 'NAME']} />
+        <CliCommand words={['consume', 'TOPIC', '--group', 'NAME']} />
       </div>
     )
   }

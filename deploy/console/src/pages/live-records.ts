@@ -4,10 +4,10 @@
  */
 import type { ApiError, Record as ApiRecord, LiveRecords } from '@stratalog/proto/http-api'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { addressOf } from '../api/client.ts'
+import { urlOf } from '../api/client.ts'
 
 export interface LiveState {
-  /** The newest first. */
+  /** The records to show, the newest first. */
   readonly records: readonly ApiRecord[]
   /** New records that are not shown yet. */
   readonly waitingCount: number
@@ -32,24 +32,28 @@ export function useLive(
   const resume = (): void => {
     const { records } = waiting.current
     waiting.current = { records: [], count: 0 }
-    setState((known) => ({ ...known, records: [...records, ...known.records].slice(0, SHOWN_MAX), waitingCount: 0 }))
+    setState((previous) => ({
+      ...previous,
+      records: [...records, ...previous.records].slice(0, SHOWN_MAX),
+      waitingCount: 0,
+    }))
   }
   useEffect(() => {
     setState(INITIAL_STATE)
     waiting.current = { records: [], count: 0 }
     if (!isOn) return
-    const source = new EventSource(addressOf('followRecords', { topic, filter }))
+    const source = new EventSource(urlOf('followRecords', { topic, filter }))
     source.addEventListener('records', (event) => {
       const { records, share } = JSON.parse(event.data) as LiveRecords
       waiting.current.records = [...records.sort(newestFirst), ...waiting.current.records].slice(0, SHOWN_MAX)
       waiting.current.count += records.length
-      setState((known) => ({ ...known, share, waitingCount: waiting.current.count }))
+      setState((previous) => ({ ...previous, share, waitingCount: waiting.current.count }))
       if (!isHeld()) resume()
     })
     source.addEventListener('problem', (event) => {
       // Close the stream, or the browser would reconnect automatically.
       source.close()
-      setState((known) => ({ ...known, error: JSON.parse(event.data) as ApiError }))
+      setState((previous) => ({ ...previous, error: JSON.parse(event.data) as ApiError }))
     })
     return () => source.close()
   }, [topic, filter, isOn])

@@ -5,8 +5,8 @@ import { useCluster } from '../api/cluster.ts'
 import { currentTime } from '../api/connection.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
-import { bytesText, counted, percent, perSecond, shortCount, whole } from '../format/numbers.ts'
-import { replaceQuery, route, to, toGroup, toTopic } from '../frame/router.ts'
+import { bytesText, counted, integerText, percent, perSecond, shortCount } from '../format/numbers.ts'
+import { pageUrl, replaceQuery, route, toGroup, toTopic } from '../frame/router.ts'
 import { Choice, PageHead, SectionHead, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
@@ -29,7 +29,7 @@ const RANGE_TITLES: Readonly<Record<Range, string>> = {
   '6h': 'Last 6 hours',
   '24h': 'Last 24 hours',
 }
-const CHANGES = 12
+const CHANGES_SHOWN_MAX = 12
 /** Lag above this is mentioned in the summary of a healthy cluster. */
 const NOTABLE_LAG_MS = 10_000
 
@@ -58,12 +58,12 @@ export function Overview() {
                   {notice}
                 </p>
               ))}
-              <Traffic events={eventsOf(data)} isYoung={isYoung(data)} />
+              <Traffic events={eventsOf(data)} isRecentlyStarted={isRecentlyStarted(data)} />
             </div>
             <Changes />
           </div>
           <SectionHead title="Brokers">
-            <a href={to(['brokers'])}>Details</a>
+            <a href={pageUrl(['brokers'])}>Details</a>
           </SectionHead>
           <BrokerTable brokers={data.brokers} />
         </>
@@ -74,18 +74,18 @@ export function Overview() {
 
 function headline({ problems }: Cluster): string {
   if (problems.length === 0) return 'Everything is healthy'
-  return problems.length === 1 ? '1 problem needs attention' : `${whole(problems.length)} problems need attention`
+  return problems.length === 1 ? '1 problem needs attention' : `${integerText(problems.length)} problems need attention`
 }
 
 /** Summarizes the cluster's state. Availability comes first, because it determines the urgency. */
 function summary({ partitions, problems }: Cluster): string {
   const { total, leaderless } = partitions
-  const serves =
+  const availability =
     leaderless === 0
       ? 'All partitions accept reads and writes.'
-      : `${whole(leaderless)} of ${counted(total, 'partition')} ${leaderless === 1 ? 'accepts' : 'accept'} no reads and writes.`
+      : `${integerText(leaderless)} of ${counted(total, 'partition')} ${leaderless === 1 ? 'accepts' : 'accept'} no reads and writes.`
   const isDamaged = problems.some(({ kind }) => kind === 'damaged-replicas')
-  return isDamaged || leaderless > 0 ? serves : `${serves} No acknowledged record was lost.`
+  return isDamaged || leaderless > 0 ? availability : `${availability} No acknowledged record was lost.`
 }
 
 function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
@@ -94,27 +94,27 @@ function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   const fullest = brokers
     .map((broker) => ({ broker, share: diskUsedFraction(broker) }))
     .reduce<{ id: number; share: number; freeBytes: number } | null>(
-      (most, { broker, share }) =>
-        share !== null && share > (most?.share ?? -1)
+      (fullestSoFar, { broker, share }) =>
+        share !== null && share > (fullestSoFar?.share ?? -1)
           ? { id: broker.brokerId, share, freeBytes: broker.diskFreeBytes! }
-          : most,
+          : fullestSoFar,
       null,
     )
   return (
     <dl class="answers">
-      <SummaryItem title="Partitions" word={whole(partitions.total)} detail="all have a leader" />
+      <SummaryItem title="Partitions" value={integerText(partitions.total)} detail="all have a leader" />
       <SummaryItem
         title="Replicas"
-        word="All in sync"
+        value="All in sync"
         detail={
           partitions.moving === 0 ? 'none is being moved' : `${counted(partitions.moving, 'partition')} being moved`
         }
       />
-      <SummaryItem title="Consumer groups" word={whole(groups.length)} detail={groupDetail(groups)} />
+      <SummaryItem title="Consumer groups" value={integerText(groups.length)} detail={groupDetail(groups)} />
       {fullest !== null && (
         <SummaryItem
           title="Disk space"
-          word={`${percent(1 - fullest.share)} % free`}
+          value={`${percent(1 - fullest.share)} % free`}
           detail={`${bytesText(fullest.freeBytes)} on broker ${fullest.id}, the fullest`}
         />
       )}
@@ -130,18 +130,18 @@ function groupDetail(groups: readonly Group[]): string {
 
 function SummaryItem({
   title,
-  word,
+  value,
   detail,
 }: {
   readonly title: string
-  readonly word: string
+  readonly value: string
   readonly detail: string
 }) {
   return (
     <div>
       <dt>{title}</dt>
       <dd>
-        <strong>{word}</strong> <span class="dim">{detail}</span>
+        <strong>{value}</strong> <span class="dim">{detail}</span>
       </dd>
     </div>
   )
@@ -159,15 +159,21 @@ function eventsOf({ problems }: Cluster): PlotEvent[] {
 /**
  * Whether all brokers started within the last hour. They keep no earlier history, so a long plot would be mostly empty.
  */
-function isYoung({ brokers }: Cluster): boolean {
+function isRecentlyStarted({ brokers }: Cluster): boolean {
   const oldestAtMs = Math.min(...brokers.flatMap(({ startedAtMs }) => startedAtMs ?? []))
   return currentTime() - oldestAtMs < 3_600_000
 }
 
-function Traffic({ events, isYoung }: { readonly events: readonly PlotEvent[]; readonly isYoung: boolean }) {
+function Traffic({
+  events,
+  isRecentlyStarted,
+}: {
+  readonly events: readonly PlotEvent[]
+  readonly isRecentlyStarted: boolean
+}) {
   const chosen = route.value.query.get('range')
-  const usual = isYoung ? '1h' : '6h'
-  const range = RANGES.find(([each]) => each === chosen)?.[0] ?? usual
+  const defaultRange = isRecentlyStarted ? '1h' : '6h'
+  const range = RANGES.find(([each]) => each === chosen)?.[0] ?? defaultRange
   const history = useSource(`history ${range}`, () => callApi('readHistory', { minutes: MINUTES[range] }), 30_000)
   return (
     <section aria-label="Traffic">
@@ -176,7 +182,7 @@ function Traffic({ events, isYoung }: { readonly events: readonly PlotEvent[]; r
           label="Range"
           choices={RANGES}
           value={range}
-          onChoose={(next) => replaceQuery({ range: next === usual ? null : next })}
+          onChoose={(next) => replaceQuery({ range: next === defaultRange ? null : next })}
         />
       </SectionHead>
       <Section source={history} rows={7}>
@@ -191,8 +197,8 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
   if ([recordsInPerSecond, writeP99Ms, lagMs].every((values) => latest(values) === null)) {
     return <p class="empty">Brokers record one value per minute. Data will appear soon.</p>
   }
-  const bare = events.map(({ atMs }) => ({ atMs, label: '' }))
-  const isLate = (latest(lagMs) ?? 0) > 60_000
+  const unlabeledEvents = events.map(({ atMs }) => ({ atMs, label: '' }))
+  const isLagHigh = (latest(lagMs) ?? 0) > 60_000
   return (
     <>
       <TimePlot
@@ -207,7 +213,7 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
       <LatencyPlot
         values={writeP99Ms}
         endAtMs={endAtMs}
-        events={bare}
+        events={unlabeledEvents}
         height={latest(lagMs) === null ? 86 : 68}
         hasTimes={latest(lagMs) === null}
       />
@@ -218,9 +224,9 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
           endAtMs={endAtMs}
           measure="ms"
           show={(value) => durationText(value)}
-          events={bare}
+          events={unlabeledEvents}
           height={86}
-          isBad={isLate}
+          isBad={isLagHigh}
           hasTimes
         />
       )}
@@ -229,7 +235,7 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
 }
 
 function Changes() {
-  const changes = useSource('changes', () => callApi('listChanges', { limit: CHANGES }))
+  const changes = useSource('changes', () => callApi('listChanges', { limit: CHANGES_SHOWN_MAX }))
   return (
     <section class="side" aria-label="Recent changes">
       <SectionHead title="Recent changes" />

@@ -4,7 +4,7 @@ import { openDeleteRecords, openMove, openTransfer } from '../actions/partition-
 import { callApi } from '../api/client.ts'
 import { mayAlterCluster, mayDo } from '../api/session.ts'
 import { refreshAll, useSource } from '../api/source.ts'
-import { counted, wholeOr } from '../format/numbers.ts'
+import { counted, integerOrUnknown } from '../format/numbers.ts'
 import { toBroker, toTopic } from '../frame/router.ts'
 import { SectionHead, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
@@ -28,38 +28,38 @@ interface PartitionProps {
 export function PartitionPage({
   topic,
   partition,
-  facts,
+  topicInfo,
 }: {
   readonly topic: string
   readonly partition: number
-  readonly facts: Topic | null
+  readonly topicInfo: Topic | null
 }) {
   const source = useSource(`partition ${topic} ${partition}`, () => callApi('describePartition', { topic, partition }))
-  const last = (facts?.partitionCount ?? partition + 1) - 1
+  const lastPartition = (topicInfo?.partitionCount ?? partition + 1) - 1
   return (
     <>
       <h2 class="part">
         Partition {partition}
         <span class="pager">
           {partition > 0 && <a href={toTopic(topic, 'partitions', partition - 1)}>← {partition - 1}</a>}
-          {partition < last && <a href={toTopic(topic, 'partitions', partition + 1)}>{partition + 1} →</a>}
+          {partition < lastPartition && <a href={toTopic(topic, 'partitions', partition + 1)}>{partition + 1} →</a>}
         </span>
       </h2>
       <Section source={source} rows={10}>
-        {(details) => <Details topic={topic} details={details} facts={facts} />}
+        {(details) => <Details topic={topic} details={details} topicInfo={topicInfo} />}
       </Section>
     </>
   )
 }
 
 /** Sorts the leader first and unavailable replicas last. */
-function inOrder(replicas: readonly Replica[]): Replica[] {
+function sortReplicas(replicas: readonly Replica[]): Replica[] {
   const rank = ({ role, isLive }: Replica): number => (role === 'leader' ? 0 : isLive ? 1 : 2)
   return replicas.toSorted((a, b) => rank(a) - rank(b))
 }
 
-function Details({ topic, details: answer, facts }: PartitionProps & { readonly facts: Topic | null }) {
-  const details = { ...answer, replicas: inOrder(answer.replicas) }
+function Details({ topic, details: response, topicInfo }: PartitionProps & { readonly topicInfo: Topic | null }) {
+  const details = { ...response, replicas: sortReplicas(response.replicas) }
   const { leaders, segments, segmentCount } = details
   return (
     <>
@@ -86,7 +86,7 @@ function Details({ topic, details: answer, facts }: PartitionProps & { readonly 
           <Segments segments={segments} />
         </>
       )}
-      <Buttons topic={topic} details={answer} facts={facts} />
+      <Buttons topic={topic} details={response} topicInfo={topicInfo} />
     </>
   )
 }
@@ -97,13 +97,13 @@ function PartitionStatus({
   readonly details: PartitionDetails
 }) {
   const sinceAtMs = leaders.at(-1)?.sinceAtMs ?? null
-  const inSync = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
+  const inSyncCount = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
   // A majority of all replicas must be available.
-  const spare = inSync - (Math.floor(replicas.length / 2) + 1)
+  const toleratedFailureCount = inSyncCount - (Math.floor(replicas.length / 2) + 1)
   const condition =
-    inSync === replicas.length
+    inSyncCount === replicas.length
       ? `All ${counted(replicas.length, 'replica')} ${replicas.length === 1 ? 'is' : 'are'} in sync`
-      : `${inSync} of ${counted(replicas.length, 'replica')} ${inSync === 1 ? 'is' : 'are'} in sync`
+      : `${inSyncCount} of ${counted(replicas.length, 'replica')} ${inSyncCount === 1 ? 'is' : 'are'} in sync`
   return (
     <p class="sum">
       {leaderId === null ? (
@@ -122,8 +122,8 @@ function PartitionStatus({
       )}
       {condition}
       {leaderId !== null &&
-        (spare > 0
-          ? `: ${spare === 1 ? 'any one' : `any ${spare}`} can fail.`
+        (toleratedFailureCount > 0
+          ? `: ${toleratedFailureCount === 1 ? 'any one' : `any ${toleratedFailureCount}`} can fail.`
           : ': it accepts writes, but one more failure stops it.')}
       {targetReplicas !== null &&
         targetReplicas.length > 0 &&
@@ -144,9 +144,9 @@ function ReplicaTable({ details: { replicas, flushedEndOffsets } }: { readonly d
             {role}
             {!isLive && <span class="p2">, unreachable</span>}
           </td>
-          <td class="num">{wholeOr(logEndOffset)}</td>
-          <td class="num p2">{wholeOr(flushedEndOffsets[brokerId])}</td>
-          <td class="num">{role === 'leader' ? '0' : wholeOr(lagOffsets)}</td>
+          <td class="num">{integerOrUnknown(logEndOffset)}</td>
+          <td class="num p2">{integerOrUnknown(flushedEndOffsets[brokerId])}</td>
+          <td class="num">{role === 'leader' ? '0' : integerOrUnknown(lagOffsets)}</td>
           <td class="num p3">{generation}</td>
         </tr>
       ))}
@@ -154,7 +154,7 @@ function ReplicaTable({ details: { replicas, flushedEndOffsets } }: { readonly d
   )
 }
 
-function Buttons({ topic, details, facts }: PartitionProps & { readonly facts: Topic | null }) {
+function Buttons({ topic, details, topicInfo }: PartitionProps & { readonly topicInfo: Topic | null }) {
   const { partition, targetReplicas, replicas } = details
   const isMoving = targetReplicas !== null && targetReplicas.length > 0
   const cancel = async (): Promise<void> => {
@@ -178,7 +178,7 @@ function Buttons({ topic, details, facts }: PartitionProps & { readonly facts: T
             Move replicas…
           </button>
         ))}
-      {mayDo(facts, 'delete') && (
+      {mayDo(topicInfo, 'delete') && (
         <button type="button" class="danger" onClick={() => openDeleteRecords({ topic, details })}>
           Delete records…
         </button>

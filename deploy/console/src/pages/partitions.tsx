@@ -5,9 +5,9 @@ import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { mayDo } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
-import { counted, UNKNOWN, wholeOr } from '../format/numbers.ts'
+import { counted, integerOrUnknown, UNKNOWN } from '../format/numbers.ts'
 import { toBroker, toTopic } from '../frame/router.ts'
-import { Bytes, Mark, PerSecond } from '../parts/basics.tsx'
+import { Bytes, PerSecond, SeverityMark } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { FractionBar } from '../plots/small.tsx'
@@ -24,23 +24,23 @@ const COLUMNS = [
   { name: 'Write rate', kind: 'num p3' },
 ]
 
-export function Partitions({ topic, facts }: { readonly topic: string; readonly facts: Topic | null }) {
+export function Partitions({ topic, topicInfo }: { readonly topic: string; readonly topicInfo: Topic | null }) {
   const source = useSource(`partitions ${topic}`, () => callApi('listPartitions', { topic }))
   return (
     <Section source={source} rows={6}>
       {({ partitions }) => {
-        const most = Math.max(1, ...partitions.map((each) => countOf(each) ?? 0))
+        const largestCount = Math.max(1, ...partitions.map((each) => countOf(each) ?? 0))
         return (
           <>
             <HealthNotice partitions={partitions} />
             <Table label={`Partitions of ${topic}`} columns={COLUMNS}>
               {partitions.map((each) => (
-                <PartitionRow key={each.partition} topic={topic} partition={each} most={most} />
+                <PartitionRow key={each.partition} topic={topic} partition={each} largestCount={largestCount} />
               ))}
             </Table>
-            {facts !== null && mayDo(facts, 'alter') && (
+            {topicInfo !== null && mayDo(topicInfo, 'alter') && (
               <p class="buttons">
-                <button type="button" onClick={() => openAddPartitions(facts)}>
+                <button type="button" onClick={() => openAddPartitions(topicInfo)}>
                   Add partitions…
                 </button>
               </p>
@@ -63,26 +63,26 @@ function HealthNotice({ partitions }: { readonly partitions: readonly Partition[
   const unreachableIds = new Set(
     cluster?.brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId),
   )
-  const leaderless = partitions.filter(({ problems }) => problems.includes('leaderless')).length
+  const leaderlessCount = partitions.filter(({ problems }) => problems.includes('leaderless')).length
   const underReplicated = partitions.filter(({ problems }) => problems.includes('under-replicated'))
-  const causes = [...unreachableIds].filter((id) =>
+  const causingBrokerIds = [...unreachableIds].filter((id) =>
     underReplicated.some(({ replicas }) => replicas.some(({ brokerId }) => brokerId === id)),
   )
-  if (leaderless === 0 && underReplicated.length === 0) return null
+  if (leaderlessCount === 0 && underReplicated.length === 0) return null
   return (
     <p class="note">
-      <Mark tone={leaderless > 0 ? 'bad' : 'warn'} />
-      {leaderless > 0
-        ? `${leaderless} of ${counted(partitions.length, 'partition')} cannot be written or read`
+      <SeverityMark tone={leaderlessCount > 0 ? 'bad' : 'warn'} />
+      {leaderlessCount > 0
+        ? `${leaderlessCount} of ${counted(partitions.length, 'partition')} cannot be written or read`
         : `${underReplicated.length} of ${counted(partitions.length, 'partition')} ${underReplicated.length === 1 ? 'has' : 'have'} fewer replicas in sync than there should be`}
-      {causes.length > 0 && ', because '}
-      {causes.map((id, index) => (
+      {causingBrokerIds.length > 0 && ', because '}
+      {causingBrokerIds.map((id, index) => (
         <span key={id}>
           {index > 0 && ' and '}
           <a href={toBroker(id)}>broker {id}</a>
         </span>
       ))}
-      {causes.length > 0 && ` ${causes.length === 1 ? 'is' : 'are'} unreachable`}.
+      {causingBrokerIds.length > 0 && ` ${causingBrokerIds.length === 1 ? 'is' : 'are'} unreachable`}.
     </p>
   )
 }
@@ -90,15 +90,15 @@ function HealthNotice({ partitions }: { readonly partitions: readonly Partition[
 function PartitionRow({
   topic,
   partition: each,
-  most,
+  largestCount,
 }: {
   readonly topic: string
   readonly partition: Partition
-  readonly most: number
+  readonly largestCount: number
 }) {
   const { partition, leaderId, replicas, problems, targetReplicas } = each
   const count = countOf(each)
-  const inSync = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
+  const inSyncCount = replicas.filter(({ isCaughtUp, isLive }) => isCaughtUp && isLive).length
   const tone = problems.includes('leaderless')
     ? 'bad'
     : problems.includes('damaged') || problems.includes('disk-full')
@@ -117,10 +117,10 @@ function PartitionRow({
             <span class={isLive ? '' : 'gone'}>{brokerId}</span>
           </span>
         ))}
-        {inSync < replicas.length && (
+        {inSyncCount < replicas.length && (
           <span class="dim p2">
             {'  '}
-            {inSync} of {replicas.length} in sync
+            {inSyncCount} of {replicas.length} in sync
           </span>
         )}
         {targetReplicas !== null && targetReplicas.length > 0 && (
@@ -129,10 +129,10 @@ function PartitionRow({
           </span>
         )}
       </td>
-      <td class="num p2">{wholeOr(each.logStartOffset)}</td>
-      <td class="num">{wholeOr(each.endOffset)}</td>
-      <td class="num p2">{wholeOr(count)}</td>
-      <td class="p3">{count !== null && <FractionBar of={count / most} />}</td>
+      <td class="num p2">{integerOrUnknown(each.logStartOffset)}</td>
+      <td class="num">{integerOrUnknown(each.endOffset)}</td>
+      <td class="num p2">{integerOrUnknown(count)}</td>
+      <td class="p3">{count !== null && <FractionBar fraction={count / largestCount} />}</td>
       <td class="num p3">
         <Bytes value={each.logBytes} />
       </td>

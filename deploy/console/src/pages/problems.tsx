@@ -1,8 +1,8 @@
 /** The list of problems, each with its impact, its duration and a link to the cause. */
 import type { Place, Problem } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
-import { to, toBroker, toGroup, toRecord, toTopic } from '../frame/router.ts'
-import { Age, Command, Mark, type Tone } from '../parts/basics.tsx'
+import { pageUrl, toBroker, toGroup, toRecord, toTopic } from '../frame/router.ts'
+import { Age, Command, SeverityMark, type Tone } from '../parts/basics.tsx'
 import { sentence } from '../parts/section.tsx'
 
 export function toneOf({ severity }: Problem): Tone {
@@ -46,7 +46,7 @@ export function ProblemItem({
 }) {
   return (
     <li class={tone}>
-      <Mark tone={tone} />
+      <SeverityMark tone={tone} />
       <div>
         <h2>{title}</h2>
         {children}
@@ -61,8 +61,8 @@ export function ProblemItem({
 function linksOf({ kind, place }: Problem): ComponentChildren[] {
   const links = placeLinks(place)
   if (kind === 'disk-full' || kind === 'disk-filling')
-    links.push(<a href={to(['topics'], { sort: 'size' })}>Largest topics</a>)
-  if (kind === 'lagging-group' && links.length === 0) links.push(<a href={to(['groups'])}>Groups</a>)
+    links.push(<a href={pageUrl(['topics'], { sort: 'size' })}>Largest topics</a>)
+  if (kind === 'lagging-group' && links.length === 0) links.push(<a href={pageUrl(['groups'])}>Groups</a>)
   return links
 }
 

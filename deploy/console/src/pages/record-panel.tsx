@@ -1,32 +1,32 @@
 /** The details of one record: its content, how it differs from its neighbours, and which groups have read it. */
 import type { Record as ApiRecord, Header, RecordDetails, Stall } from '@stratalog/proto/http-api'
 import { useMemo, useState } from 'preact/hooks'
-import { addressOf, callApi } from '../api/client.ts'
+import { callApi, urlOf } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
-import { bytesText, counted, UNKNOWN, whole } from '../format/numbers.ts'
+import { bytesText, counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { dateTime } from '../format/times.ts'
 import { visibleText } from '../format/visible-text.ts'
 import { zone } from '../frame/preferences.ts'
-import { to, toGroup, toRecord, toTopic } from '../frame/router.ts'
-import { Age, CopyButton, Mark, Pairs, Verdict } from '../parts/basics.tsx'
+import { pageUrl, toGroup, toRecord, toTopic } from '../frame/router.ts'
+import { Age, CopyButton, Pairs, SeverityMark, StatusMessage } from '../parts/basics.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
-import { Shell } from '../parts/shell.tsx'
+import { CliCommand } from '../parts/shell.tsx'
 import { type TypeMismatch, typeMismatches } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
 import { keyTerm, type RecordPosition } from '../records/record-position.ts'
-import { findOldest } from './begin-menu.tsx'
+import { oldestRecordUrl } from './begin-menu.tsx'
 import { keyText } from './record-table.tsx'
 import { RecordValue } from './record-value.tsx'
 
-const NEIGHBOURS = 30
+const NEIGHBOURS_PER_SIDE = 30
 const COMPRESSION_NAMES: Readonly<Record<string, string>> = { none: 'not compressed' }
 
 interface RecordPanelProps {
   readonly topic: string
-  readonly place: RecordPosition
+  readonly position: RecordPosition
 }
 
-export function RecordPanel({ topic, place: { partition, offset } }: RecordPanelProps) {
+export function RecordPanel({ topic, position: { partition, offset } }: RecordPanelProps) {
   const source = useSource(`record ${topic} ${partition}@${offset}`, () =>
     callApi('readRecord', { topic, partition, offset }),
   )
@@ -37,7 +37,7 @@ export function RecordPanel({ topic, place: { partition, offset } }: RecordPanel
     <aside class="record" aria-label={`Record ${topic} ${partition}@${offset}`}>
       <div class="record-head">
         <h2 tabIndex={-1}>
-          Partition {partition}, offset <span class="num">{whole(offset)}</span>
+          Partition {partition}, offset <span class="num">{integerText(offset)}</span>
         </h2>
         <span class="pager">
           {before !== null && (
@@ -65,7 +65,7 @@ export function RecordPanel({ topic, place: { partition, offset } }: RecordPanel
  * Links to the partition's oldest record. Shown if a record cannot be loaded, for example after retention deleted it.
  */
 function OldestLink({ topic, partition }: { readonly topic: string; readonly partition: number }) {
-  const source = useSource(`oldest ${topic} ${partition}`, () => findOldest(topic, partition), 0)
+  const source = useSource(`oldest ${topic} ${partition}`, () => oldestRecordUrl(topic, partition), 0)
   const address = source.data.value
   return address === null ? null : (
     <p>
@@ -77,29 +77,29 @@ function OldestLink({ topic, partition }: { readonly topic: string; readonly par
 function Details({ topic, details }: { readonly topic: string; readonly details: RecordDetails }) {
   const { record, batch, groups, problems } = details
   const { partition, offset, timestamp, headers = [] } = record
-  const odd = useTypeMismatches(topic, record)
-  const readers =
+  const mismatches = useTypeMismatches(topic, record)
+  const topicGroups =
     useSource(`topic groups ${topic}`, () => callApi('listTopicGroups', { topic })).data.value?.groups ?? []
-  const stuck = readers.filter(({ stall }) => isAt(stall, topic, record))
+  const stuckGroups = topicGroups.filter(({ stall }) => isStalledAt(stall, topic, record))
   const { recordCount, bytes, compression, leaderEpoch } = batch
   return (
     <>
-      {stuck.map(({ group, stall }) => (
-        <Verdict key={group} tone="bad">
+      {stuckGroups.map(({ group, stall }) => (
+        <StatusMessage key={group} tone="bad">
           <a href={toGroup(group)}>{group}</a> has been processing this record for <Age atMs={stall!.sinceAtMs} />.
-        </Verdict>
+        </StatusMessage>
       ))}
-      <TypeMismatchNotice odd={odd} />
+      <TypeMismatchNotice mismatches={mismatches} />
       <RecordValue
         record={record}
-        oddPaths={odd.map(({ path }) => path)}
-        download={addressOf('downloadValue', { topic, partition, offset })}
+        mismatchedPaths={mismatches.map(({ path }) => path)}
+        downloadUrl={urlOf('downloadValue', { topic, partition, offset })}
       />
       <h3>Key</h3>
       <p>
         <code>{keyText(record)}</code>{' '}
         {typeof record.key === 'string' && record.key !== '' && (
-          <a href={to(['topics', topic], { q: keyTerm(record.key) })}>All records with this key</a>
+          <a href={pageUrl(['topics', topic], { q: keyTerm(record.key) })}>All records with this key</a>
         )}
       </p>
       <Pairs title="Headers" pairs={headers.map(headerPair)} />
@@ -107,7 +107,9 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
         title="Consumer groups"
         pairs={groups.map(({ group, hasRead, committedOffset }) => [
           <a href={toGroup(group)}>{group}</a>,
-          stuck.some((each) => each.group === group) ? 'processing' : readingState(hasRead, offset - committedOffset),
+          stuckGroups.some((each) => each.group === group)
+            ? 'processing'
+            : readingState(hasRead, offset - committedOffset),
         ])}
       />
       <ErrorList errors={problems} />
@@ -122,7 +124,9 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
           ['leader epoch', leaderEpoch],
         ]}
       />
-      <Shell words={['consume', topic, '--partition', partition, '--from', offset, '--count', 1, '--format', 'json']} />
+      <CliCommand
+        words={['consume', topic, '--partition', partition, '--from', offset, '--count', 1, '--format', 'json']}
+      />
       <p>
         <CopyButton text={location.href}>Copy link</CopyButton>
       </p>
@@ -143,7 +147,7 @@ function RecordTime({ atMs }: { readonly atMs: number }) {
   )
 }
 
-function isAt(stall: Stall | null, topic: string, { partition, offset }: ApiRecord): boolean {
+function isStalledAt(stall: Stall | null, topic: string, { partition, offset }: ApiRecord): boolean {
   return stall !== null && stall.topic === topic && stall.partition === partition && stall.offset === offset
 }
 
@@ -154,15 +158,15 @@ function readingState(hasRead: boolean, offsetsBefore: number): string {
     : `not read yet, ${counted(offsetsBefore, 'record')} before it`
 }
 
-function TypeMismatchNotice({ odd }: { readonly odd: readonly TypeMismatch[] }) {
-  if (odd.length === 0) return null
+function TypeMismatchNotice({ mismatches }: { readonly mismatches: readonly TypeMismatch[] }) {
+  if (mismatches.length === 0) return null
   return (
     <p class="verdict warn">
-      <Mark tone="warn" label="Unusual" />
-      {odd.map(({ path, here, there }, index) => (
+      <SeverityMark tone="warn" label="Unusual" />
+      {mismatches.map(({ path, typeInRecord, typeInNeighbours }, index) => (
         <span key={path}>
           {index > 0 && ', '}
-          <code>{path}</code> is {here} here, but {there} in all neighbouring records
+          <code>{path}</code> is {typeInRecord} here, but {typeInNeighbours} in all neighbouring records
         </span>
       ))}
       .
@@ -171,14 +175,14 @@ function TypeMismatchNotice({ odd }: { readonly odd: readonly TypeMismatch[] }) 
 }
 
 function useTypeMismatches(topic: string, record: ApiRecord): readonly TypeMismatch[] {
-  const [isWanted] = useState(() => recordFields(record) !== null)
+  const [isJsonObject] = useState(() => recordFields(record) !== null)
   const { partition, offset } = record
   const neighbours = useSource(
     `neighbours ${topic} ${partition}@${offset}`,
     async () => {
-      if (!isWanted) return []
-      const from = String(Math.max(0, offset - NEIGHBOURS))
-      const { records } = await callApi('readRecords', { topic, partition, from, limit: 2 * NEIGHBOURS })
+      if (!isJsonObject) return []
+      const from = String(Math.max(0, offset - NEIGHBOURS_PER_SIDE))
+      const { records } = await callApi('readRecords', { topic, partition, from, limit: 2 * NEIGHBOURS_PER_SIDE })
       return records.filter((each) => each.offset !== offset)
     },
     0,

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiResponseError, callApi, UnreachableError } from '../api/client.ts'
 
 export interface SearchState {
-  /** The newest first. */
+  /** The matches so far, the newest first. */
   readonly records: readonly ApiRecord[]
   readonly searchedCount: number
   readonly searchedBackToMs: number | null
@@ -18,7 +18,7 @@ export interface SearchState {
 
 export interface Search extends SearchState {
   /** Continues the search for more matches, also after a stop. */
-  readonly more: () => void
+  readonly loadMore: () => void
   readonly stop: () => void
 }
 
@@ -46,32 +46,32 @@ export function useSearch({ topic, filter, beforeMs }: SearchRequest): Search {
   const run = useRef<SearchRun | null>(null)
   useEffect(() => {
     const next = new SearchRun({ topic, filter, beforeMs }, setState)
-    const timer = setTimeout(() => next.more(), run.current === null ? 0 : DEBOUNCE_MS)
+    const timer = setTimeout(() => next.loadMore(), run.current === null ? 0 : DEBOUNCE_MS)
     run.current = next
     return () => {
       clearTimeout(timer)
-      next.end()
+      next.dispose()
     }
   }, [topic, filter, beforeMs])
-  return { ...state, more: () => run.current?.more(), stop: () => run.current?.stop() }
+  return { ...state, loadMore: () => run.current?.loadMore(), stop: () => run.current?.stop() }
 }
 
 class SearchRun {
   readonly #request: SearchRequest
-  readonly #show: (state: SearchState) => void
+  readonly #onStateChange: (state: SearchState) => void
   #state: SearchState = { ...INITIAL_STATE, isRunning: false }
   #cursor: string | null = null
-  #wanted = 0
+  #wantedCount = 0
   #pending: AbortController | null = null
   #isDisposed = false
 
-  constructor(request: SearchRequest, show: (state: SearchState) => void) {
+  constructor(request: SearchRequest, onStateChange: (state: SearchState) => void) {
     this.#request = request
-    this.#show = show
+    this.#onStateChange = onStateChange
   }
 
-  more(): void {
-    this.#wanted = this.#state.records.length + PAGE_SIZE
+  loadMore(): void {
+    this.#wantedCount = this.#state.records.length + PAGE_SIZE
     if (this.#pending === null && !this.#state.isComplete) void this.#search()
   }
 
@@ -79,7 +79,7 @@ class SearchRun {
     this.#pending?.abort()
   }
 
-  end(): void {
+  dispose(): void {
     this.#isDisposed = true
     this.stop()
   }
@@ -89,7 +89,8 @@ class SearchRun {
     this.#pending = pending
     this.#set({ isRunning: true, error: null })
     try {
-      while (this.#state.records.length < this.#wanted && !this.#state.isComplete) await this.#step(pending.signal)
+      while (this.#state.records.length < this.#wantedCount && !this.#state.isComplete)
+        await this.#searchNextChunk(pending.signal)
     } catch (error) {
       if (error instanceof ApiResponseError) this.#set({ error: error.error })
       else if (!(error instanceof UnreachableError) && !pending.signal.aborted) throw error
@@ -98,11 +99,11 @@ class SearchRun {
     this.#set({ isRunning: false })
   }
 
-  async #step(signal: AbortSignal): Promise<void> {
+  async #searchNextChunk(signal: AbortSignal): Promise<void> {
     const { topic, filter, beforeMs } = this.#request
     const parameters = {
       topic,
-      limit: this.#wanted - this.#state.records.length,
+      limit: this.#wantedCount - this.#state.records.length,
       ...(filter === '' ? {} : { filter }),
       ...(this.#cursor === null ? {} : { cursor: this.#cursor }),
       ...(beforeMs === null ? {} : { before: new Date(beforeMs).toISOString() }),
@@ -125,6 +126,6 @@ class SearchRun {
 
   #set(change: Partial<SearchState>): void {
     this.#state = { ...this.#state, ...change }
-    if (!this.#isDisposed) this.#show(this.#state)
+    if (!this.#isDisposed) this.#onStateChange(this.#state)
   }
 }

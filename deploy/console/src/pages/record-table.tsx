@@ -2,11 +2,11 @@
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { useMemo } from 'preact/hooks'
 import { currentTime } from '../api/connection.ts'
-import { UNKNOWN, whole } from '../format/numbers.ts'
+import { integerText, UNKNOWN } from '../format/numbers.ts'
 import { dateTime, longTime } from '../format/times.ts'
 import { visibleText } from '../format/visible-text.ts'
 import { zone } from '../frame/preferences.ts'
-import { go, toRecord } from '../frame/router.ts'
+import { navigate, toRecord } from '../frame/router.ts'
 import { type Column, columnsOf } from '../records/columns.ts'
 import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
@@ -18,18 +18,20 @@ const TEXT_LENGTH = 400
  * The CSS classes of the field columns, by position. The first column is shown even on phones. The last ones appear
  * only on wide pages without an open record panel.
  */
-const FIELD_KINDS = ['field', 'field p2', 'field p2', 'field p2', 'field fifth', 'field late', 'field late']
+const FIELD_CLASSES = ['field', 'field p2', 'field p2', 'field p2', 'field fifth', 'field late', 'field late']
 
 export interface RecordTableProps {
   readonly topic: string
   readonly records: readonly ApiRecord[]
+  /** Whether values are shown as text instead of one column per JSON field. */
   readonly isText: boolean
-  readonly open: RecordPosition | null
+  /** The record that is open in the record panel. */
+  readonly openPosition: RecordPosition | null
   /** Whether new records are highlighted. */
   readonly isLive: boolean
 }
 
-export function RecordTable({ topic, records, isText, open, isLive }: RecordTableProps) {
+export function RecordTable({ topic, records, isText, openPosition, isLive }: RecordTableProps) {
   const columns = useMemo(() => (isText ? [] : columnsOf(records.slice(0, 100).map(recordFields))), [records, isText])
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
@@ -71,7 +73,7 @@ export function RecordTable({ topic, records, isText, open, isLive }: RecordTabl
               topic={topic}
               record={record}
               columns={columns}
-              isOpen={record.partition === open?.partition && record.offset === open.offset}
+              isOpen={record.partition === openPosition?.partition && record.offset === openPosition.offset}
               isNew={isLive}
             />
           ))}
@@ -82,7 +84,7 @@ export function RecordTable({ topic, records, isText, open, isLive }: RecordTabl
 }
 
 function fieldClass(kind: Column['kind'], index: number): string {
-  return `${kind === 'number' ? 'num ' : ''}${FIELD_KINDS[index]}`
+  return `${kind === 'number' ? 'num ' : ''}${FIELD_CLASSES[index]}`
 }
 
 function RecordRow({
@@ -102,7 +104,7 @@ function RecordRow({
   const address = toRecord(topic, partition, offset)
   const fields = columns.length === 0 ? null : recordFields(record)
   const openRecord = (event: MouseEvent): void => {
-    if ((event.target as Element).closest('a') === null && String(getSelection()) === '') go(address)
+    if ((event.target as Element).closest('a') === null && String(getSelection()) === '') navigate(address)
   }
   return (
     <tr class={`${isOpen ? 'open' : ''} ${isNew ? 'new' : ''}`} onClick={openRecord}>
@@ -116,18 +118,21 @@ function RecordRow({
       </td>
       <td class="num p3">{partition}</td>
       <td class="num">
-        <a href={address}>{whole(offset)}</a>
+        <a href={address}>{integerText(offset)}</a>
       </td>
       <td class="p2 key">
         <code>{keyText(record)}</code>
       </td>
       {columns.map(({ path, kind }, index) => {
         const field = fields?.get(path)
-        const isOdd = fields !== null && (field === undefined || (field.kind !== kind && field.kind !== 'null'))
+        const isTypeMismatch =
+          fields !== null && (field === undefined || (field.kind !== kind && field.kind !== 'null'))
         const text = field === undefined ? UNKNOWN : visibleText(field.text.slice(0, TEXT_LENGTH))
         return (
-          <td key={path} class={`${fieldClass(kind, index)}${isOdd ? ' odd' : ''}`}>
-            {field?.kind === 'string' && !isOdd ? visibleText(stringOf(field.text).slice(0, TEXT_LENGTH)) : text}
+          <td key={path} class={`${fieldClass(kind, index)}${isTypeMismatch ? ' odd' : ''}`}>
+            {field?.kind === 'string' && !isTypeMismatch
+              ? visibleText(stringOf(field.text).slice(0, TEXT_LENGTH))
+              : text}
           </td>
         )
       })}

@@ -7,42 +7,42 @@ import { Choice, CopyButton } from '../parts/basics.tsx'
 import { bytesOfBase64, hexRows } from '../records/bytes.ts'
 import { isObjectText, linesOf } from '../records/json-text.ts'
 
-type Form = 'json' | 'text' | 'bytes'
+type ViewMode = 'json' | 'text' | 'bytes'
 
 /** Rendering more than this slows the page down. The download has the whole value. */
 const SHOWN_BYTES = 256 * 1024
 
 export function RecordValue({
   record,
-  oddPaths,
-  download,
+  mismatchedPaths,
+  downloadUrl,
   label = 'Value',
 }: {
   readonly record: Pick<ApiRecord, 'value' | 'valueBase64' | 'valueBytes'>
-  readonly oddPaths: readonly string[]
+  readonly mismatchedPaths: readonly string[]
   /** The download URL of the whole value; null if there is none. */
-  readonly download: string | null
+  readonly downloadUrl: string | null
   /** The accessible name of the value box. It must be unique on the page. */
   readonly label?: string
 }) {
   const { value, valueBase64, valueBytes } = record
   const isJson = typeof value === 'string' && (isObjectText(value) || /^\s*\[/.test(value))
-  const forms: (readonly [Form, string])[] = [
+  const viewModes: (readonly [ViewMode, string])[] = [
     ...(isJson ? [['json', 'JSON'] as const] : []),
     ...(typeof value === 'string' ? [['text', 'Text'] as const] : []),
     ['bytes', 'Bytes'],
   ]
-  const [form, setForm] = useState(forms[0]![0])
+  const [viewMode, setViewMode] = useState(viewModes[0]![0])
   const isNull = value === null && valueBase64 === undefined
   return (
     <>
       <div class="section-head">
         <h3 class="p2">Value</h3>
-        {!isNull && <Choice label="Show value as" choices={forms} value={form} onChoose={setForm} />}
+        {!isNull && <Choice label="Show value as" choices={viewModes} value={viewMode} onChoose={setViewMode} />}
         <span class="grow" />
         {typeof value === 'string' && valueBytes === undefined && <CopyButton text={value} />}
-        {!isNull && download !== null && (
-          <a href={download} download>
+        {!isNull && downloadUrl !== null && (
+          <a href={downloadUrl} download>
             Download
           </a>
         )}
@@ -52,9 +52,11 @@ export function RecordValue({
       ) : (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
         <section class="value-box" tabIndex={0} aria-label={label}>
-          {form === 'json' && <JsonText text={(value ?? '').slice(0, SHOWN_BYTES)} oddPaths={oddPaths} />}
-          {form === 'text' && <pre>{visibleLines((value ?? '').slice(0, SHOWN_BYTES))}</pre>}
-          {form === 'bytes' && <Bytes value={value ?? ''} base64={valueBase64 ?? null} />}
+          {viewMode === 'json' && (
+            <JsonText text={(value ?? '').slice(0, SHOWN_BYTES)} mismatchedPaths={mismatchedPaths} />
+          )}
+          {viewMode === 'text' && <pre>{visibleLines((value ?? '').slice(0, SHOWN_BYTES))}</pre>}
+          {viewMode === 'bytes' && <Bytes value={value ?? ''} base64={valueBase64 ?? null} />}
         </section>
       )}
       {valueBytes !== undefined && (
@@ -64,14 +66,14 @@ export function RecordValue({
   )
 }
 
-function JsonText({ text, oddPaths }: { readonly text: string; readonly oddPaths: readonly string[] }) {
+function JsonText({ text, mismatchedPaths }: { readonly text: string; readonly mismatchedPaths: readonly string[] }) {
   const lines = useMemo(() => linesOf(text), [text])
   return (
     <div class="json">
       {lines.map(({ depth, path, tokens }, line) => (
         <div
           key={line}
-          class={path !== null && oddPaths.includes(path) ? 'odd' : ''}
+          class={path !== null && mismatchedPaths.includes(path) ? 'odd' : ''}
           style={{ '--depth': String(depth) }}
         >
           {tokens.map(({ kind, text: token }, index) => (

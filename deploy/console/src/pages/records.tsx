@@ -5,14 +5,14 @@ import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { useSource } from '../api/source.ts'
-import { counted, percent, whole } from '../format/numbers.ts'
+import { counted, integerText, percent } from '../format/numbers.ts'
 import { shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { route as address, replaceQuery, toTopic } from '../frame/router.ts'
 import { Choice } from '../parts/basics.tsx'
 import { filterText } from '../parts/filter-input.tsx'
 import { ErrorList, Section } from '../parts/section.tsx'
-import { Shell } from '../parts/shell.tsx'
+import { CliCommand } from '../parts/shell.tsx'
 import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
 import { BeginMenu } from './begin-menu.tsx'
 import { useLive } from './live-records.ts'
@@ -24,7 +24,7 @@ import { TimeStrip } from './time-strip.tsx'
 export interface RecordsProps {
   readonly topic: string
   /** The record that is open. */
-  readonly place: RecordPosition | null
+  readonly openPosition: RecordPosition | null
   readonly partitionCount: number | null
 }
 
@@ -38,12 +38,12 @@ const VIEWS: readonly (readonly [View, string])[] = [
 const RECORDS_AFTER = 8
 const RECORDS_BEFORE = 50
 
-export function Records({ topic, place, partitionCount }: RecordsProps) {
+export function Records({ topic, openPosition, partitionCount }: RecordsProps) {
   const [isLive, setIsLive] = useState(false)
   const isText = address.value.query.get('view') === 'text'
-  const partition = place?.partition ?? partitionOf(filterText())
+  const partition = openPosition?.partition ?? partitionOf(filterText())
   return (
-    <div class={place === null ? '' : 'split'}>
+    <div class={openPosition === null ? '' : 'split'}>
       <div class="list">
         <div class="tools">
           <input
@@ -65,14 +65,16 @@ export function Records({ topic, place, partitionCount }: RecordsProps) {
           </button>
         </div>
         {isLive ? (
-          <LiveList topic={topic} isText={isText} open={place} />
-        ) : place !== null && filterText() === '' ? (
-          <NeighbourList topic={topic} isText={isText} open={place} />
+          <LiveList topic={topic} isText={isText} openPosition={openPosition} />
+        ) : openPosition !== null && filterText() === '' ? (
+          <NeighbourList topic={topic} isText={isText} openPosition={openPosition} />
         ) : (
-          <FoundList topic={topic} isText={isText} open={place} />
+          <SearchResultList topic={topic} isText={isText} openPosition={openPosition} />
         )}
       </div>
-      {place !== null && <RecordPanel key={`${place.partition}@${place.offset}`} topic={topic} place={place} />}
+      {openPosition !== null && (
+        <RecordPanel key={`${openPosition.partition}@${openPosition.offset}`} topic={topic} position={openPosition} />
+      )}
     </div>
   )
 }
@@ -100,7 +102,7 @@ function PartitionMenu({ count, partition }: { readonly count: number; readonly 
 interface ListProps {
   readonly topic: string
   readonly isText: boolean
-  readonly open: RecordPosition | null
+  readonly openPosition: RecordPosition | null
 }
 
 /** The list's description and its view selector. */
@@ -119,7 +121,7 @@ function ListHead({ isText, children }: { readonly isText: boolean; readonly chi
 }
 
 /** The newest records, or those that match the filter. */
-function FoundList({ topic, isText, open }: ListProps) {
+function SearchResultList({ topic, isText, openPosition }: ListProps) {
   const before = address.value.query.get('before')
   const beforeMs = before === null || Number.isNaN(Date.parse(before)) ? null : Date.parse(before)
   const filter = filterText()
@@ -129,17 +131,17 @@ function FoundList({ topic, isText, open }: ListProps) {
   if (isEmpty) return <NoRecords topic={topic} />
   return (
     <>
-      {open === null && <TimeStrip topic={topic} />}
+      {openPosition === null && <TimeStrip topic={topic} />}
       <ListHead isText={isText}>
         {filter === '' ? <NewestText beforeMs={beforeMs} topic={topic} /> : <SearchText search={search} />}
       </ListHead>
       <ErrorList errors={error === null ? problems : [error, ...problems]} />
       {(records.length > 0 || isRunning) && (
-        <RecordTable topic={topic} records={records} isText={isText} open={open} isLive={false} />
+        <RecordTable topic={topic} records={records} isText={isText} openPosition={openPosition} isLive={false} />
       )}
       {filter === '' && records.length > 0 && !isComplete && (
         <p class="more">
-          <button type="button" onClick={search.more} disabled={isRunning}>
+          <button type="button" onClick={search.loadMore} disabled={isRunning}>
             Show older records
           </button>
         </p>
@@ -168,7 +170,7 @@ function SearchText({ search }: { readonly search: Search }) {
   const { records, searchedCount, searchedBackToMs, isRunning, isComplete } = search
   return (
     <>
-      {`${whole(records.length)} found${records.length === 0 ? '' : ', newest first'}. Searched `}
+      {`${integerText(records.length)} found${records.length === 0 ? '' : ', newest first'}. Searched `}
       {isComplete ? `all ${counted(searchedCount, 'record')}. ` : counted(searchedCount, 'record')}
       {!isComplete && searchedBackToMs !== null && ` back to ${shortTime(searchedBackToMs, currentTime(), zone.value)}`}
       {!isComplete && '. '}
@@ -178,7 +180,7 @@ function SearchText({ search }: { readonly search: Search }) {
         </button>
       )}
       {!isRunning && !isComplete && (
-        <button type="button" class="quiet" onClick={search.more}>
+        <button type="button" class="quiet" onClick={search.loadMore}>
           Search further back
         </button>
       )}
@@ -190,36 +192,38 @@ function NoRecords({ topic }: { readonly topic: string }) {
   return (
     <div class="empty">
       <p>No records yet. This command writes one record per line of input:</p>
-      <Shell words={['produce', topic]} />
+      <CliCommand words={['produce', topic]} />
     </div>
   )
 }
 
-function NeighbourList({ topic, isText, open }: ListProps) {
-  const { partition, offset } = open!
+function NeighbourList({ topic, isText, openPosition }: ListProps) {
+  const { partition, offset } = openPosition!
   const source = useSource(
     `around ${topic} ${partition}@${offset}`,
     async () => {
       const from = String(Math.max(0, offset - RECORDS_BEFORE))
       const limit = RECORDS_AFTER + 1 + Math.min(offset, RECORDS_BEFORE)
-      return (await readAround({ topic, partition, from, limit })).toReversed()
+      return (await readFromOffsetOrStart({ topic, partition, from, limit })).toReversed()
     },
     0,
   )
   return (
     <>
       <ListHead isText={isText}>
-        {`Around offset ${whole(offset)} of partition ${partition}. `}
+        {`Around offset ${integerText(offset)} of partition ${partition}. `}
         <a href={toTopic(topic)}>Show newest</a>
       </ListHead>
       <Section source={source} rows={20}>
-        {(records) => <RecordTable topic={topic} records={records} isText={isText} open={open} isLive={false} />}
+        {(records) => (
+          <RecordTable topic={topic} records={records} isText={isText} openPosition={openPosition} isLive={false} />
+        )}
       </Section>
     </>
   )
 }
 
-interface Around {
+interface ReadRange {
   readonly topic: string
   readonly partition: number
   readonly from: string
@@ -227,21 +231,21 @@ interface Around {
 }
 
 /** Reads from offset `from`. If that fails, as when retention has deleted the offset, reads from the log start. */
-async function readAround({ topic, partition, from, limit }: Around): Promise<readonly ApiRecord[]> {
+async function readFromOffsetOrStart({ topic, partition, from, limit }: ReadRange): Promise<readonly ApiRecord[]> {
   const first = await callApi('readRecords', { topic, partition, from, limit }).catch(() => null)
   if (first !== null) return first.records
   return (await callApi('readRecords', { topic, partition, from: 'earliest', limit })).records
 }
 
-function LiveList({ topic, isText, open }: ListProps) {
-  const isHeld = (): boolean => {
+function LiveList({ topic, isText, openPosition }: ListProps) {
+  const isUserReading = (): boolean => {
     const table = document.querySelector('.records')
     return (
       (table?.getBoundingClientRect().top ?? 0) < 0 ||
       table?.querySelector('tbody')?.contains(document.activeElement) === true
     )
   }
-  const { records, waitingCount, share, error, resume } = useLive(topic, filterText(), true, isHeld)
+  const { records, waitingCount, share, error, resume } = useLive(topic, filterText(), true, isUserReading)
   const isPaused = waitingCount > 0
   return (
     <>
@@ -267,7 +271,7 @@ function LiveList({ topic, isText, open }: ListProps) {
         )}
       </ListHead>
       {error !== null && <ErrorList errors={[error]} />}
-      <RecordTable topic={topic} records={records} isText={isText} open={open} isLive />
+      <RecordTable topic={topic} records={records} isText={isText} openPosition={openPosition} isLive />
     </>
   )
 }

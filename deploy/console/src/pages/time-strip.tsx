@@ -3,33 +3,33 @@
 import { useState } from 'preact/hooks'
 import { callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
-import { whole } from '../format/numbers.ts'
+import { integerText } from '../format/numbers.ts'
 import { dayText, isSameDay, minuteText } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { replaceQuery } from '../frame/router.ts'
 import { axisTimes } from '../plots/scale.ts'
 import { useWidth } from '../plots/use-width.ts'
 
-const PARTS = 168
+const BUCKET_COUNT = 168
 const HEIGHT = 44
 const BAR_HEIGHT = 26
 const LABEL_WIDTH = 110
 
 export function TimeStrip({ topic }: { readonly topic: string }) {
-  const source = useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: PARTS }), 60_000)
+  const source = useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: BUCKET_COUNT }), 60_000)
   const [box, width] = useWidth<HTMLDivElement>()
   const [hovered, setHovered] = useState<number | null>(null)
   const activity = source.data.value
   const counts = activity?.counts ?? []
   const startAtMs = activity?.startAtMs ?? null
-  // Rendered even before the response, so that the records below do not shift.
+  // Hide the strip only once the response shows no activity. Until then it keeps its space, so that rows do not shift.
   if (activity !== null && startAtMs === null) return null
-  const partMs = activity === null || startAtMs === null ? 0 : (activity.endAtMs - startAtMs) / counts.length
+  const bucketMs = activity === null || startAtMs === null ? 0 : (activity.endAtMs - startAtMs) / counts.length
   const largest = Math.max(1, ...counts)
-  const each = width / Math.max(1, counts.length)
-  const endOf = (index: number): number => startAtMs! + (index + 1) * partMs
+  const barWidth = width / Math.max(1, counts.length)
+  const endOf = (index: number): number => startAtMs! + (index + 1) * bucketMs
   const indexAt = (event: MouseEvent): number =>
-    Math.min(counts.length - 1, Math.max(0, Math.floor(event.offsetX / each)))
+    Math.min(counts.length - 1, Math.max(0, Math.floor(event.offsetX / barWidth)))
   const total = counts.reduce((sum, count) => sum + count, 0)
   return (
     <figure class="plot strip">
@@ -40,7 +40,7 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
             width={width}
             height={HEIGHT}
             role="img"
-            aria-label={`${whole(total)} records since ${dayText(startAtMs, activity!.endAtMs, zone.value)}`}
+            aria-label={`${integerText(total)} records since ${dayText(startAtMs, activity!.endAtMs, zone.value)}`}
             onPointerMove={(event) => setHovered(indexAt(event))}
             onPointerLeave={() => setHovered(null)}
             onClick={(event) => {
@@ -54,18 +54,18 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
                 <rect
                   key={index}
                   class={index === hovered ? 'segment active' : 'segment'}
-                  x={index * each}
+                  x={index * barWidth}
                   y={BAR_HEIGHT + 2 - height}
-                  width={Math.max(1, each - 1)}
+                  width={Math.max(1, barWidth - 1)}
                   height={height}
                 />
               )
             })}
             {hovered === null ? (
-              <Marks startAtMs={startAtMs} endAtMs={activity!.endAtMs} width={width} />
+              <AxisLabels startAtMs={startAtMs} endAtMs={activity!.endAtMs} width={width} />
             ) : (
-              <text class="name" x={Math.min(hovered * each, width - 170)} y={HEIGHT - 2}>
-                {`${whole(counts[hovered]!)} until ${timeText(endOf(hovered), activity!.endAtMs)}`}
+              <text class="name" x={Math.min(hovered * barWidth, width - 170)} y={HEIGHT - 2}>
+                {`${integerText(counts[hovered]!)} until ${timeText(endOf(hovered), activity!.endAtMs)}`}
               </text>
             )}
           </svg>
@@ -80,7 +80,7 @@ function timeText(atMs: number, nowMs: number): string {
   return isSameDay(atMs, nowMs, zone.value) ? time : `${dayText(atMs, nowMs, zone.value)} ${time}`
 }
 
-function Marks({
+function AxisLabels({
   startAtMs,
   endAtMs,
   width,

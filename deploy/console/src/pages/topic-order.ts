@@ -3,7 +3,7 @@ import type { Topic } from '@stratalog/proto/http-api'
 
 export type TopicSort = 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 'lag'
 
-const VALUES: Readonly<Record<Exclude<TopicSort, 'name'>, (topic: Topic) => number>> = {
+const SORT_VALUES: Readonly<Record<Exclude<TopicSort, 'name'>, (topic: Topic) => number>> = {
   partitions: ({ partitionCount }) => partitionCount,
   rate: ({ recordsInPerSecond }) => recordsInPerSecond ?? -1,
   size: ({ logBytes }) => logBytes ?? -1,
@@ -13,13 +13,13 @@ const VALUES: Readonly<Record<Exclude<TopicSort, 'name'>, (topic: Topic) => numb
 }
 
 export function readSort(text: string | null): TopicSort {
-  return text === 'name' || (text !== null && text in VALUES) ? (text as TopicSort) : 'rate'
+  return text === 'name' || (text !== null && text in SORT_VALUES) ? (text as TopicSort) : 'rate'
 }
 
 export function sortTopics(topics: readonly Topic[], sort: TopicSort): Topic[] {
   const byName = (a: Topic, b: Topic): number => (a.name < b.name ? -1 : 1)
   if (sort === 'name') return [...topics].sort(byName)
-  const measure = VALUES[sort]
+  const measure = SORT_VALUES[sort]
   const values = new Map(topics.map((topic) => [topic, measure(topic)]))
   return [...topics].sort((a, b) => {
     const [left, right] = [values.get(a)!, values.get(b)!]

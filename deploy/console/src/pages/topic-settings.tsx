@@ -17,7 +17,7 @@ const COLUMNS = [
   { name: <span class="sr">Change</span> },
 ]
 
-export function TopicSettings({ topic, facts }: { readonly topic: string; readonly facts: Topic | null }) {
+export function TopicSettings({ topic, topicInfo }: { readonly topic: string; readonly topicInfo: Topic | null }) {
   const source = useSource(`settings ${topic}`, () => callApi('describeTopicSettings', { topic }))
   return (
     <>
@@ -29,16 +29,16 @@ export function TopicSettings({ topic, facts }: { readonly topic: string; readon
                 key={setting.name}
                 topic={topic}
                 setting={setting}
-                isChangeable={mayDo(facts, 'alter-configs')}
+                isChangeable={mayDo(topicInfo, 'alter-configs')}
               />
             ))}
           </Table>
         )}
       </Section>
-      {facts !== null && mayDo(facts, 'delete') && (
+      {topicInfo !== null && mayDo(topicInfo, 'delete') && (
         <>
           <SectionHead title="Delete" />
-          <button type="button" class="danger" onClick={() => openDeleteTopic(facts)}>
+          <button type="button" class="danger" onClick={() => openDeleteTopic(topicInfo)}>
             Delete topic…
           </button>
         </>

@@ -5,10 +5,10 @@ import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
 import { Lazy } from '../frame/lazy.tsx'
-import { to, toQueue, toTopic } from '../frame/router.ts'
+import { pageUrl, toQueue, toTopic } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { ErrorList, ErrorMessage, Section } from '../parts/section.tsx'
-import { Shell } from '../parts/shell.tsx'
+import { CliCommand } from '../parts/shell.tsx'
 import { parseRecordPosition } from '../records/record-position.ts'
 import { GroupList } from './group-list.tsx'
 import { Partitions } from './partitions.tsx'
@@ -34,10 +34,10 @@ export function TopicPage({
   const source = useSource(`topic ${name}`, () => callApi('describeTopic', { topic: name }))
   const topic = source.data.value
   const error = source.error.value
-  const open = tab === 'records' ? '' : tab
+  const activeTab = tab === 'records' ? '' : tab
   return (
     <>
-      <PageHead title={name} above={<a href={to(['topics'])}>Topics</a>}>
+      <PageHead title={name} breadcrumb={<a href={pageUrl(['topics'])}>Topics</a>}>
         {topic !== null && <TopicSummary topic={topic} />}
       </PageHead>
       {error !== null && topic === null ? (
@@ -49,13 +49,13 @@ export function TopicPage({
               <a
                 key={path}
                 href={path === '' ? toTopic(name) : toTopic(name, path)}
-                aria-current={path === open ? 'page' : undefined}
+                aria-current={path === activeTab ? 'page' : undefined}
               >
                 {text}
               </a>
             ))}
           </nav>
-          <Tab name={name} tab={open} item={item} topic={topic} />
+          <Tab name={name} tab={activeTab} item={item} topic={topic} />
         </>
       )}
     </>
@@ -100,22 +100,22 @@ function Tab({
 }) {
   switch (tab) {
     case '': {
-      const place = item === null ? null : parseRecordPosition(item)
-      if (item !== null && place === null) {
+      const position = item === null ? null : parseRecordPosition(item)
+      if (item !== null && position === null) {
         return <p class="empty">Invalid record position {item}. Expected PARTITION@OFFSET, such as 7@48211907.</p>
       }
-      return <Records topic={name} place={place} partitionCount={topic?.partitionCount ?? null} />
+      return <Records topic={name} openPosition={position} partitionCount={topic?.partitionCount ?? null} />
     }
     case 'partitions':
       return item === null ? (
-        <Partitions topic={name} facts={topic} />
+        <Partitions topic={name} topicInfo={topic} />
       ) : (
-        <Lazy>{({ PartitionPage }) => <PartitionPage topic={name} partition={Number(item)} facts={topic} />}</Lazy>
+        <Lazy>{({ PartitionPage }) => <PartitionPage topic={name} partition={Number(item)} topicInfo={topic} />}</Lazy>
       )
     case 'groups':
       return <TopicGroups topic={name} />
     case 'settings':
-      return <TopicSettings topic={name} facts={topic} />
+      return <TopicSettings topic={name} topicInfo={topic} />
     default:
       return <p class="empty">There is no such page.</p>
   }
@@ -131,7 +131,7 @@ function TopicGroups({ topic }: { readonly topic: string }) {
           {groups.length === 0 ? (
             <div class="empty">
               <p>No consumer group has read this topic yet. Start one with:</p>
-              <Shell words={['consume', topic, '--group', 'NAME']} />
+              <CliCommand words={['consume', topic, '--group', 'NAME']} />
             </div>
           ) : (
             <GroupList groups={groups} />

@@ -7,13 +7,13 @@ import { mayCreateTopics } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { durationText } from '../format/durations.ts'
-import { UNKNOWN, whole } from '../format/numbers.ts'
+import { integerText, UNKNOWN } from '../format/numbers.ts'
 import { replaceQuery, route, toGroup, toTopic } from '../frame/router.ts'
-import { Bytes, Mark, PageHead, PerSecond } from '../parts/basics.tsx'
+import { Bytes, PageHead, PerSecond, SeverityMark } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
 import { LongTable } from '../parts/long-table.tsx'
 import { Section } from '../parts/section.tsx'
-import { inOrder } from '../parts/steady-order.ts'
+import { inPreviousOrder } from '../parts/steady-order.ts'
 import { Trend } from '../plots/small.tsx'
 import { readSort, sortTopics, type TopicSort } from './topic-order.ts'
 
@@ -26,7 +26,7 @@ const COLUMNS = [
   { name: 'Retention', kind: 'num p3', sort: 'retention' },
   { name: 'Consumer groups', kind: 'p2', sort: 'lag' },
 ]
-/** The broker's limit per response. */
+/** The most topics that the broker returns in one response. */
 const LOADED_MAX = 20_000
 /** Polls less often with thousands of topics, because the response is large. */
 const pollIntervalMs = ({ total }: TopicList): number => (total > 1000 ? 60_000 : 10_000)
@@ -59,8 +59,8 @@ function FoundCount({ list: { topics, total } }: { readonly list: TopicList }) {
   const found = filter === '' ? total : topics.filter(({ name }) => matches(name)).length
   return (
     <p class="sum" role="status">
-      {found === total ? `${whole(total)} topics` : `${whole(found)} of ${whole(total)}`}
-      {topics.length < total && `. Only the first ${whole(topics.length)} by name are shown`}
+      {found === total ? `${integerText(total)} topics` : `${integerText(found)} of ${integerText(total)}`}
+      {topics.length < total && `. Only the first ${integerText(topics.length)} by name are shown`}
     </p>
   )
 }
@@ -68,7 +68,7 @@ function FoundCount({ list: { topics, total } }: { readonly list: TopicList }) {
 function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
   const sort = readSort(route.value.query.get('sort'))
   const filter = filterText()
-  const shown = useSteadyTopics(topics, sort)
+  const shown = useStableTopicOrder(topics, sort)
   const trends = useTrends('topics')
   const found = useMemo(() => {
     const matches = matcher(filter)
@@ -93,7 +93,7 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
           items={found}
           keyOf={({ name }) => name}
           cellsOf={(topic) => cellsOf(topic, trends)}
-          onVisible={trends.show}
+          onVisible={trends.setVisibleNames}
           sort={sort}
         />
       )}
@@ -102,12 +102,12 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
 }
 
 /** Sorts the topics when the sort column changes. Refreshes keep that order, so that rows do not jump. */
-function useSteadyTopics(topics: readonly Topic[], sort: TopicSort): readonly Topic[] {
+function useStableTopicOrder(topics: readonly Topic[], sort: TopicSort): readonly Topic[] {
   const last = useRef<{ readonly sort: TopicSort; readonly names: readonly string[] } | null>(null)
   return useMemo(() => {
     const nameOf = ({ name }: Topic): string => name
     const sorted = sortTopics(topics, sort)
-    const shown = last.current?.sort === sort ? inOrder(sorted, nameOf, last.current.names) : sorted
+    const shown = last.current?.sort === sort ? inPreviousOrder(sorted, nameOf, last.current.names) : sorted
     last.current = { sort, names: shown.map(nameOf) }
     return shown
   }, [topics, sort])
@@ -117,9 +117,9 @@ function cellsOf(topic: Topic, trends: Trends) {
   const { name, partitionCount, recordsInPerSecond, logBytes } = topic
   return [
     <a href={toTopic(name)}>{name}</a>,
-    whole(partitionCount),
+    integerText(partitionCount),
     <PerSecond value={recordsInPerSecond} />,
-    <Trend values={trends.of(name)} label="Records written, the last hour" />,
+    <Trend values={trends.valuesOf(name)} label="Records written, the last hour" />,
     <Bytes value={logBytes} />,
     retentionText(topic),
     <ConsumerGroupsCell topic={topic} />,
@@ -134,18 +134,18 @@ function retentionText({ cleanupPolicy, retentionMs }: Topic) {
 
 /** Shows the group that lags most, if any lags; otherwise the number of groups. */
 function ConsumerGroupsCell({ topic: { groups } }: { readonly topic: Topic }) {
-  const late = groups
+  const laggingGroups = groups
     .filter(({ isStuck, lagMs }) => isStuck || (lagMs ?? 0) >= LAG_WARNING_MS)
     .sort((a, b) => Number(b.isStuck) - Number(a.isStuck) || (b.lagMs ?? 0) - (a.lagMs ?? 0))
-  const [worst] = late
+  const [worst] = laggingGroups
   if (worst !== undefined) {
     return (
       <>
-        <Mark tone={worst.isStuck ? 'bad' : 'warn'} />
+        <SeverityMark tone={worst.isStuck ? 'bad' : 'warn'} />
         <a href={toGroup(worst.group)}>{worst.group}</a>{' '}
         {worst.isStuck ? 'is stuck' : `lags ${durationText(worst.lagMs ?? 0)}`}
       </>
     )
   }
-  return groups.length === 0 ? <span class="dim">none</span> : whole(groups.length)
+  return groups.length === 0 ? <span class="dim">none</span> : integerText(groups.length)
 }

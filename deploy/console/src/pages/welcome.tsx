@@ -4,7 +4,7 @@ import { openCreateTopic } from '../actions/topic-actions.tsx'
 import { mayCreateTopics } from '../api/session.ts'
 import { counted } from '../format/numbers.ts'
 import { PageHead } from '../parts/basics.tsx'
-import { Shell } from '../parts/shell.tsx'
+import { CliCommand } from '../parts/shell.tsx'
 
 export function Welcome({ brokerCount }: { readonly brokerCount: number }) {
   return (
@@ -16,7 +16,7 @@ export function Welcome({ brokerCount }: { readonly brokerCount: number }) {
         <li>
           <h2>Create a topic</h2>
           <p>With three partitions, up to three consumers can share the work.</p>
-          <Shell words={['topic', 'create', 'access', '--partitions', 3]} />
+          <CliCommand words={['topic', 'create', 'access', '--partitions', 3]} />
           {mayCreateTopics() && (
             <button type="button" class="main" onClick={openCreateTopic}>
               Create it here…
@@ -26,12 +26,12 @@ export function Welcome({ brokerCount }: { readonly brokerCount: number }) {
         <li>
           <h2>Write records</h2>
           <p>Each line becomes a record. It is acknowledged when a majority of its replicas have it on disk.</p>
-          <Shell input="hello" words={['produce', 'access']} />
+          <CliCommand input="hello" words={['produce', 'access']} />
         </li>
         <li>
           <h2>Read them</h2>
           <p>Or watch them here: this page changes as soon as there is a topic.</p>
-          <Shell words={['consume', 'access', '--follow']} />
+          <CliCommand words={['consume', 'access', '--follow']} />
         </li>
       </ol>
     </>

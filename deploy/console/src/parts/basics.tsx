@@ -10,12 +10,12 @@ import { zone } from '../frame/preferences.ts'
 /** The severity of a mark. `bad` is urgent and drawn as a filled square; `warn` is drawn as an outlined square. */
 export type Tone = 'bad' | 'warn'
 
-export function Mark({ tone, label }: { readonly tone: Tone; readonly label?: string }) {
+export function SeverityMark({ tone, label }: { readonly tone: Tone; readonly label?: string }) {
   return <span class={`mark ${tone}`} role="img" aria-label={label ?? (tone === 'bad' ? 'Urgent' : 'Warning')} />
 }
 
-/** The concluding sentence of a dialog or section. */
-export function Verdict({
+/** A highlighted status message in a dialog or section, with an optional severity mark. */
+export function StatusMessage({
   tone,
   label,
   children,
@@ -26,14 +26,20 @@ export function Verdict({
 }) {
   return (
     <p class={`verdict ${tone ?? ''}`}>
-      {tone && <Mark tone={tone} {...(label === undefined ? {} : { label })} />}
+      {tone && <SeverityMark tone={tone} {...(label === undefined ? {} : { label })} />}
       {children}
     </p>
   )
 }
 
 /** A number and its unit. Set `mixed` if a column has different units: they get equal widths, so that numbers align. */
-export function Amount({ of: { text, unit }, mixed = false }: { readonly of: Quantity; readonly mixed?: boolean }) {
+export function Amount({
+  quantity: { text, unit },
+  mixed = false,
+}: {
+  readonly quantity: Quantity
+  readonly mixed?: boolean
+}) {
   return (
     <span class="amount">
       {text}
@@ -42,33 +48,33 @@ export function Amount({ of: { text, unit }, mixed = false }: { readonly of: Qua
   )
 }
 
-type Unknown = number | null | undefined
+type OptionalNumber = number | null | undefined
 
-export function Bytes({ value }: { readonly value: Unknown }) {
-  return typeof value === 'number' ? <Amount of={bytes(value)} mixed /> : UNKNOWN
+export function Bytes({ value }: { readonly value: OptionalNumber }) {
+  return typeof value === 'number' ? <Amount quantity={bytes(value)} mixed /> : UNKNOWN
 }
 
-export function BytesPerSecond({ value }: { readonly value: Unknown }) {
-  return typeof value === 'number' ? <Amount of={bytesPerSecond(value)} mixed /> : UNKNOWN
+export function BytesPerSecond({ value }: { readonly value: OptionalNumber }) {
+  return typeof value === 'number' ? <Amount quantity={bytesPerSecond(value)} mixed /> : UNKNOWN
 }
 
-export function PerSecond({ value }: { readonly value: Unknown }) {
+export function PerSecond({ value }: { readonly value: OptionalNumber }) {
   if (value === 0) return <span class="dim">idle</span>
-  return typeof value === 'number' ? <Amount of={perSecond(value)} /> : UNKNOWN
+  return typeof value === 'number' ? <Amount quantity={perSecond(value)} /> : UNKNOWN
 }
 
-export function Duration({ ms }: { readonly ms: Unknown }) {
+export function Duration({ ms }: { readonly ms: OptionalNumber }) {
   if (typeof ms !== 'number') return UNKNOWN
   return ms < 500 ? <span class="dim">0 s</span> : durationText(ms)
 }
 
 /** The time since an event; updates automatically. */
-export function Age({ atMs }: { readonly atMs: Unknown }) {
+export function Age({ atMs }: { readonly atMs: OptionalNumber }) {
   return typeof atMs === 'number' ? durationText(Math.max(0, Math.floor((now() - atMs) / 1000) * 1000)) : UNKNOWN
 }
 
 /** A time in the chosen zone. Both zones and the age are in its tooltip. */
-export function Time({ atMs, exact = false }: { readonly atMs: Unknown; readonly exact?: boolean }) {
+export function Time({ atMs, exact = false }: { readonly atMs: OptionalNumber; readonly exact?: boolean }) {
   if (typeof atMs !== 'number') return UNKNOWN
   const text = exact ? longTime(atMs, currentTime(), zone.value) : shortTime(atMs, currentTime(), zone.value)
   return (
@@ -134,16 +140,16 @@ export function SectionHead({ title, children }: { readonly title: string; reado
 /** The heading of a page, which receives the focus after navigation. */
 export function PageHead({
   title,
-  above,
+  breadcrumb,
   children,
 }: {
   readonly title: string
-  readonly above?: ComponentChildren
+  readonly breadcrumb?: ComponentChildren
   readonly children?: ComponentChildren
 }) {
   return (
     <div class="head">
-      {above && <p class="crumb">{above}</p>}
+      {breadcrumb && <p class="crumb">{breadcrumb}</p>}
       <h1 tabIndex={-1}>{title}</h1>
       {children}
     </div>

@@ -27,10 +27,10 @@ export interface LongTableProps<Item> {
 }
 
 /** Extra rows rendered above and below the viewport, for fast scrolling and keyboard navigation. */
-const SPARE_ROWS = 10
+const OVERSCAN_ROWS = 10
 /** Visible rows are reported in blocks, so that scrolling by a row or two triggers no request. */
-const BLOCK = 50
-const NARROW = '(max-width: 700px)'
+const BLOCK_ROWS = 50
+const NARROW_MEDIA_QUERY = '(max-width: 700px)'
 const ROW_HEIGHT = 30
 const TOUCH_ROW_HEIGHT = 48
 
@@ -45,8 +45,10 @@ export function LongTable<Item>(props: LongTableProps<Item>) {
   const rowHeight = useRowHeight()
   const { first, end } = useVisibleSpan(body, rowHeight, items.length)
   const shown = items.slice(first, end)
-  const near = items.slice(Math.floor(first / BLOCK) * BLOCK, Math.ceil(end / BLOCK) * BLOCK).map(keyOf)
-  useEffect(() => onVisible?.(near), [near.join('\n')])
+  const nearbyKeys = items
+    .slice(Math.floor(first / BLOCK_ROWS) * BLOCK_ROWS, Math.ceil(end / BLOCK_ROWS) * BLOCK_ROWS)
+    .map(keyOf)
+  useEffect(() => onVisible?.(nearbyKeys), [nearbyKeys.join('\n')])
   return (
     // biome-ignore-start lint/a11y/useSemanticElements: rows of a native table cannot be placed freely
     // biome-ignore-start lint/a11y/useFocusableInteractive: the links in its cells have the focus
@@ -106,12 +108,12 @@ function HeadCell({
 }
 
 function useRowHeight(): number {
-  const [isNarrow, setIsNarrow] = useState(() => matchMedia(NARROW).matches)
+  const [isNarrow, setIsNarrow] = useState(() => matchMedia(NARROW_MEDIA_QUERY).matches)
   useEffect(() => {
-    const query = matchMedia(NARROW)
-    const follow = (): void => setIsNarrow(query.matches)
-    query.addEventListener('change', follow)
-    return () => query.removeEventListener('change', follow)
+    const query = matchMedia(NARROW_MEDIA_QUERY)
+    const onChange = (): void => setIsNarrow(query.matches)
+    query.addEventListener('change', onChange)
+    return () => query.removeEventListener('change', onChange)
   }, [])
   return isNarrow ? TOUCH_ROW_HEIGHT : ROW_HEIGHT
 }
@@ -121,9 +123,9 @@ function useVisibleSpan(body: { readonly current: HTMLElement | null }, rowHeigh
   useLayoutEffect(() => {
     const updateSpan = (): void => {
       const top = Math.max(0, -body.current!.getBoundingClientRect().top)
-      const first = Math.max(0, Math.min(Math.floor(top / rowHeight) - SPARE_ROWS, count - SPARE_ROWS))
-      const end = first + Math.ceil(innerHeight / rowHeight) + 2 * SPARE_ROWS
-      setSpan((known) => (known.first === first && known.end === end ? known : { first, end }))
+      const first = Math.max(0, Math.min(Math.floor(top / rowHeight) - OVERSCAN_ROWS, count - OVERSCAN_ROWS))
+      const end = first + Math.ceil(innerHeight / rowHeight) + 2 * OVERSCAN_ROWS
+      setSpan((previous) => (previous.first === first && previous.end === end ? previous : { first, end }))
     }
     updateSpan()
     addEventListener('scroll', updateSpan, { passive: true })

@@ -7,7 +7,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Source } from '../api/source.ts'
 import { counted } from '../format/numbers.ts'
-import { Verdict } from './basics.tsx'
+import { StatusMessage } from './basics.tsx'
 
 /** Delay before the loading indicator appears, which avoids flicker. */
 const LOADING_DELAY_MS = 300
@@ -34,9 +34,9 @@ export function Section<Data>({
 
 export function ErrorMessage({ error }: { readonly error: ApiError }) {
   return (
-    <Verdict tone="bad" label="Error">
+    <StatusMessage tone="bad" label="Error">
       {sentence(error.message)} <span class="dim">{sentence(error.hint)}</span>
-    </Verdict>
+    </StatusMessage>
   )
 }
 

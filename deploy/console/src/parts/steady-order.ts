@@ -5,7 +5,11 @@
  *
  * @param order the keys in the previous order.
  */
-export function inOrder<Item>(items: readonly Item[], keyOf: (item: Item) => string, order: readonly string[]): Item[] {
+export function inPreviousOrder<Item>(
+  items: readonly Item[],
+  keyOf: (item: Item) => string,
+  order: readonly string[],
+): Item[] {
   const ranks = new Map(order.map((key, rank) => [key, rank]))
   const rankOf = (item: Item): number => ranks.get(keyOf(item)) ?? order.length
   return [...items].sort((a, b) => rankOf(a) - rankOf(b))

@@ -1,28 +1,28 @@
 /** Plots of a partition's log, newest on the right: replica progress, leader history and segments. */
 import type { Leadership, PartitionDetails, Segment } from '@stratalog/proto/http-api'
 import { currentTime } from '../api/connection.ts'
-import { bytesText, counted, UNKNOWN, whole } from '../format/numbers.ts'
+import { bytesText, counted, integerText, UNKNOWN } from '../format/numbers.ts'
 import { shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 import { useWidth } from './use-width.ts'
 
 const LABEL_WIDTH = 72
-const ROW = 24
-const WIDE = 560
+const ROW_HEIGHT = 24
+const WIDE_PLOT_WIDTH = 560
 
 /** Plots the log end offsets of all replicas on one axis. The axis starts a little below the lowest offset. */
 export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly details: PartitionDetails }) {
   const [box, width] = useWidth<HTMLDivElement>()
   const ends = replicas.flatMap(({ logEndOffset }) => logEndOffset ?? [])
   const end = Math.max(1, highWatermark ?? 0, ...ends)
-  const behind = end - Math.min(end, ...ends)
-  const start = Math.max(0, end - Math.max(20, Math.ceil(behind * 1.4)))
+  const largestLag = end - Math.min(end, ...ends)
+  const start = Math.max(0, end - Math.max(20, Math.ceil(largestLag * 1.4)))
   const availableWidth = width - LABEL_WIDTH - 8
   const x = (offset: number): number => LABEL_WIDTH + Math.max(0, ((offset - start) / (end - start)) * availableWidth)
-  const height = replicas.length * ROW + 42
+  const height = replicas.length * ROW_HEIGHT + 42
   const label = replicas.map(
     ({ brokerId, logEndOffset }) =>
-      `broker ${brokerId}: ${logEndOffset === null ? 'unknown' : `to ${whole(logEndOffset)}`}`,
+      `broker ${brokerId}: ${logEndOffset === null ? 'unknown' : `to ${integerText(logEndOffset)}`}`,
   )
   return (
     <figure class="plot">
@@ -30,9 +30,9 @@ export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly
         {width > 0 && (
           <svg width={width} height={height} role="img" aria-label={`Ends of the replicas. ${label.join(', ')}`}>
             {replicas.map(({ brokerId, role, isLive, logEndOffset }, row) => {
-              const y = 18 + row * ROW
+              const y = 18 + row * ROW_HEIGHT
               const lag = logEndOffset === null ? 0 : end - logEndOffset
-              const to = x(logEndOffset ?? start)
+              const barEndX = x(logEndOffset ?? start)
               return (
                 <g key={brokerId}>
                   <text class="name" x={0} y={y + 14}>
@@ -42,16 +42,16 @@ export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly
                     class={isLive ? `log ${role}` : 'log away'}
                     x={LABEL_WIDTH}
                     y={y + 2}
-                    width={Math.max(1, to - LABEL_WIDTH)}
-                    height={ROW - 8}
+                    width={Math.max(1, barEndX - LABEL_WIDTH)}
+                    height={ROW_HEIGHT - 8}
                   />
                   {lag > 0 && !isLive && (
                     <text
-                      class={to > width - 150 ? 'behind end' : 'behind'}
-                      x={to > width - 150 ? to - 8 : to + 8}
+                      class={barEndX > width - 150 ? 'behind end' : 'behind'}
+                      x={barEndX > width - 150 ? barEndX - 8 : barEndX + 8}
                       y={y + 14}
                     >
-                      {whole(lag)} behind
+                      {integerText(lag)} behind
                     </text>
                   )}
                   {logEndOffset === null && (
@@ -66,13 +66,13 @@ export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly
               <>
                 <line class="commit" x1={x(highWatermark)} x2={x(highWatermark)} y1={14} y2={height - 22} />
                 <text class="end" x={x(highWatermark)} y={10}>
-                  committed to {whole(highWatermark)}
+                  committed to {integerText(highWatermark)}
                 </text>
               </>
             )}
-            {(width > WIDE ? [0, 0.25, 0.5, 0.75] : [0, 0.5]).map((share) => (
-              <text key={share} x={x(start + (end - start) * share)} y={height - 6}>
-                {whole(Math.floor(start + (end - start) * share))}
+            {(width > WIDE_PLOT_WIDTH ? [0, 0.25, 0.5, 0.75] : [0, 0.5]).map((fraction) => (
+              <text key={fraction} x={x(start + (end - start) * fraction)} y={height - 6}>
+                {integerText(Math.floor(start + (end - start) * fraction))}
               </text>
             ))}
           </svg>
@@ -89,45 +89,45 @@ const CURRENT_WIDTH = 130
 function leadershipEdges(startsAtMs: readonly number[], nowMs: number, width: number): number[] {
   const [first = nowMs] = startsAtMs
   const last = startsAtMs.at(-1) ?? nowMs
-  const natural = ((nowMs - last) / Math.max(1, nowMs - first)) * width
-  const current = startsAtMs.length === 1 ? width : Math.max(natural, Math.min(CURRENT_WIDTH, width / 3))
-  const edge = (atMs: number): number => ((atMs - first) / Math.max(1, last - first)) * (width - current)
+  const proportionalWidth = ((nowMs - last) / Math.max(1, nowMs - first)) * width
+  const currentWidth = startsAtMs.length === 1 ? width : Math.max(proportionalWidth, Math.min(CURRENT_WIDTH, width / 3))
+  const edge = (atMs: number): number => ((atMs - first) / Math.max(1, last - first)) * (width - currentWidth)
   return [...startsAtMs.map(edge), width]
 }
 
 /** The known leader history. */
 export function Leaderships({ leaders }: { readonly leaders: readonly Leadership[] }) {
   const [box, width] = useWidth<HTMLDivElement>()
-  const dated = leaders.filter(({ sinceAtMs }) => sinceAtMs !== null)
+  const withStartTime = leaders.filter(({ sinceAtMs }) => sinceAtMs !== null)
   const nowMs = currentTime()
   const edges = leadershipEdges(
-    dated.map(({ sinceAtMs }) => sinceAtMs!),
+    withStartTime.map(({ sinceAtMs }) => sinceAtMs!),
     nowMs,
     width,
   )
-  const home = leaders[0]?.leaderId
+  const firstLeaderId = leaders[0]?.leaderId
   const name = ({ leaderId }: Leadership): string => (leaderId === null ? 'none' : `broker ${leaderId}`)
-  if (dated.length === 0) {
+  if (withStartTime.length === 0) {
     const { leaderEpoch, startOffset } = leaders.at(-1)!
     return (
       <p class="dim">
-        Epoch {leaderEpoch}, from offset {whole(startOffset)}. When it began is not known.
+        Epoch {leaderEpoch}, from offset {integerText(startOffset)}. When it began is not known.
       </p>
     )
   }
-  const label = dated.map((each) => `epoch ${each.leaderEpoch}: ${name(each)}`).join(', ')
+  const label = withStartTime.map((each) => `epoch ${each.leaderEpoch}: ${name(each)}`).join(', ')
   return (
     <figure class="plot">
       <div ref={box} style={{ height: '42px' }}>
         {width > 0 && (
           <svg width={width} height={42} role="img" aria-label={`Leaders. ${label}`}>
-            {dated.map((each, index) => {
+            {withStartTime.map((each, index) => {
               const from = edges[index]!
               const availableWidth = edges[index + 1]! - from
               return (
                 <g key={each.leaderEpoch}>
                   <rect
-                    class={each.leaderId === home ? 'term home' : 'term'}
+                    class={each.leaderId === firstLeaderId ? 'term home' : 'term'}
                     x={from}
                     width={Math.max(1, availableWidth - 1)}
                     height={22}
@@ -156,7 +156,7 @@ export function Leaderships({ leaders }: { readonly leaders: readonly Leadership
 export function Segments({ segments }: { readonly segments: readonly Segment[] }) {
   const [box, width] = useWidth<HTMLDivElement>()
   const largest = Math.max(1, ...segments.map(({ bytes }) => bytes))
-  const each = Math.min(120, width / segments.length)
+  const barWidth = Math.min(120, width / segments.length)
   const [oldest] = segments
   const total = segments.reduce((sum, { bytes }) => sum + bytes, 0)
   const oldestTime =
@@ -179,20 +179,20 @@ export function Segments({ segments }: { readonly segments: readonly Segment[] }
                 <rect
                   key={baseOffset}
                   class={index === segments.length - 1 ? 'segment active' : 'segment'}
-                  x={index * each}
+                  x={index * barWidth}
                   y={28 - height}
-                  width={Math.max(1, each - 1)}
+                  width={Math.max(1, barWidth - 1)}
                   height={height}
                 >
-                  <title>{`From offset ${whole(baseOffset)}, ${bytesText(bytes)}`}</title>
+                  <title>{`From offset ${integerText(baseOffset)}, ${bytesText(bytes)}`}</title>
                 </rect>
               )
             })}
             <text x={0} y={43}>
-              {oldestTime}, offset {whole(oldest?.baseOffset ?? 0)}
+              {oldestTime}, offset {integerText(oldest?.baseOffset ?? 0)}
             </text>
-            {segments.length * each > 320 && (
-              <text class="end" x={segments.length * each} y={43}>
+            {segments.length * barWidth > 320 && (
+              <text class="end" x={segments.length * barWidth} y={43}>
                 active segment
               </text>
             )}

@@ -18,13 +18,13 @@ export function gridValues(max: number, count: number, measure: Measure): number
   return Array.from({ length: Math.floor(max / step) + 1 }, (_, index) => index * step)
 }
 
-/** Returns the smallest round number that is at least `least`. */
-function roundStep(least: number, measure: Measure): number {
-  const known = measure === 'ms' ? ROUND_MS.find((step) => step >= least) : undefined
-  if (known !== undefined) return known
-  const base = measure === 'bytes' ? 1024 ** Math.max(0, Math.floor(Math.log(least) / Math.log(1024))) : 1
-  const power = 10 ** Math.floor(Math.log10(least / base))
-  return base * power * [1, 2, 5, 10].find((factor) => base * power * factor >= least * 0.999)!
+/** Returns the smallest round number that is at least `minimum`. */
+function roundStep(minimum: number, measure: Measure): number {
+  const durationStep = measure === 'ms' ? ROUND_MS.find((step) => step >= minimum) : undefined
+  if (durationStep !== undefined) return durationStep
+  const base = measure === 'bytes' ? 1024 ** Math.max(0, Math.floor(Math.log(minimum) / Math.log(1024))) : 1
+  const power = 10 ** Math.floor(Math.log10(minimum / base))
+  return base * power * [1, 2, 5, 10].find((factor) => base * power * factor >= minimum * 0.999)!
 }
 
 /** Returns round times for the axis labels, at most about `countMax`. */

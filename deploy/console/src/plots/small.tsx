@@ -9,16 +9,16 @@ const BAR_WIDTH = 64
 export function Trend({
   values,
   tone = '',
-  floor = 0,
+  scaleMin = 0,
   label,
 }: {
   readonly values: readonly (number | null)[]
   readonly tone?: 'bad' | 'warn' | ''
   /** Minimum scale, so that a lag of three records is drawn small. */
-  readonly floor?: number
+  readonly scaleMin?: number
   readonly label: string
 }) {
-  const path = useMemo(() => trendPath(values, floor), [values, floor])
+  const path = useMemo(() => trendPath(values, scaleMin), [values, scaleMin])
   if (latest(values) === null) return null
   return (
     <svg class={`trend ${tone}`} width={TREND_WIDTH} height={TREND_HEIGHT} role="img" aria-label={label}>
@@ -27,8 +27,8 @@ export function Trend({
   )
 }
 
-function trendPath(values: readonly (number | null)[], floor: number): string {
-  const max = Math.max(largest(values), floor) || 1
+function trendPath(values: readonly (number | null)[], scaleMin: number): string {
+  const max = Math.max(largest(values), scaleMin) || 1
   return linePath(
     values,
     (index) => (index / Math.max(1, values.length - 1)) * TREND_WIDTH,
@@ -37,11 +37,17 @@ function trendPath(values: readonly (number | null)[], floor: number): string {
 }
 
 /** A bar that shows a fraction. It is hidden from screen readers, because the number is shown next to it. */
-export function FractionBar({ of, isWarning = false }: { readonly of: number; readonly isWarning?: boolean }) {
+export function FractionBar({
+  fraction,
+  isWarning = false,
+}: {
+  readonly fraction: number
+  readonly isWarning?: boolean
+}) {
   return (
     <svg class={isWarning ? 'share warn' : 'share'} width={BAR_WIDTH} height={6} aria-hidden="true">
       <rect class="rest" width={BAR_WIDTH} height={6} />
-      <rect class="part" width={Math.max(1, BAR_WIDTH * Math.min(1, of))} height={6} />
+      <rect class="part" width={Math.max(1, BAR_WIDTH * Math.min(1, fraction))} height={6} />
     </svg>
   )
 }

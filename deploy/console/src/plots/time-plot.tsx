@@ -19,6 +19,7 @@ export interface TimePlotProps {
   /** Formats a value. `isShort` requests the compact form for axis labels. */
   readonly show: (value: number, isShort: boolean) => string
   readonly height: number
+  /** Whether the line is drawn in the colour for urgent problems. */
   readonly isBad?: boolean
   /** Whether to show time labels. In a stack, only the lowest plot has them. */
   readonly hasTimes?: boolean
@@ -36,10 +37,10 @@ const pointerPosition = signal<number | null>(null)
 export function TimePlot(props: TimePlotProps) {
   const { title, values, endAtMs, show, height } = props
   const [box, width] = useWidth<HTMLDivElement>()
-  const now = latest(values)
+  const latestValue = latest(values)
   const index = pointerPosition.value === null ? null : Math.round(pointerPosition.value * (values.length - 1))
   const hovered = index === null ? null : (values[index] ?? null)
-  const shown = index === null ? now : hovered
+  const shown = index === null ? latestValue : hovered
   const reading = shown === null ? 'unknown' : show(shown, false)
   const time = index === null ? '' : minuteText(endAtMs - (values.length - 1 - index) * MINUTE_MS, zone.value)
   return (
@@ -50,14 +51,14 @@ export function TimePlot(props: TimePlotProps) {
         {time !== '' && <span class="dim num">{time}</span>}
       </figcaption>
       <div ref={box} style={{ height: `${height}px` }}>
-        {width > 0 && <Lines {...props} width={width} now={now} />}
+        {width > 0 && <Lines {...props} width={width} latestValue={latestValue} />}
       </div>
     </figure>
   )
 }
 
-function Lines(props: TimePlotProps & { readonly width: number; readonly now: number | null }) {
-  const { title, values, endAtMs, measure, show, height, isBad, hasTimes, events = [], width, now } = props
+function Lines(props: TimePlotProps & { readonly width: number; readonly latestValue: number | null }) {
+  const { title, values, endAtMs, measure, show, height, isBad, hasTimes, events = [], width, latestValue } = props
   const top = events.some(({ label }) => label !== '') ? 16 : 5
   const bottom = height - (hasTimes ? 19 : 4)
   const right = width - SCALE_WIDTH
@@ -66,7 +67,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly now: nu
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * right
   const xOf = (atMs: number): number => ((atMs - startAtMs) / Math.max(1, endAtMs - startAtMs)) * right
   const y = (value: number): number => bottom - (value / max) * (bottom - top)
-  const follow = (event: PointerEvent): void => {
+  const onPointerMove = (event: PointerEvent): void => {
     pointerPosition.value = Math.min(1, Math.max(0, event.offsetX / right))
   }
   return (
@@ -74,8 +75,8 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly now: nu
       width={width}
       height={height}
       role="img"
-      aria-label={`${title}: ${now === null ? 'unknown' : `now ${show(now, false)}`}`}
-      onPointerMove={follow}
+      aria-label={`${title}: ${latestValue === null ? 'unknown' : `now ${show(latestValue, false)}`}`}
+      onPointerMove={onPointerMove}
       onPointerLeave={() => {
         pointerPosition.value = null
       }}
@@ -135,11 +136,11 @@ function EventLine({
   readonly label: string
 }) {
   if (x < 0 || x > right) return null
-  const isLate = x > right * 0.6
+  const isNearRightEdge = x > right * 0.6
   return (
     <>
       <line class="event" x1={x} x2={x} y1={3} y2={bottom} />
-      <text class={isLate ? 'end' : ''} x={x + (isLate ? -5 : 5)} y={11}>
+      <text class={isNearRightEdge ? 'end' : ''} x={x + (isNearRightEdge ? -5 : 5)} y={11}>
         {label}
       </text>
     </>

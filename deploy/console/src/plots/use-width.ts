@@ -2,7 +2,7 @@
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 
-/** @returns 0 before the element is on the page. */
+/** @returns a ref to attach to the element, and its width, which is 0 until the element is on the page. */
 export function useWidth<Box extends Element>(): readonly [RefObject<Box | null>, number] {
   const box = useRef<Box>(null)
   const [width, setWidth] = useState(0)

@@ -6,7 +6,7 @@ export function bytesOfBase64(text: string): Uint8Array {
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
 }
 
-/** `0000  7b 22 70 61 …  {"pa…`, sixteen bytes a row. */
+/** Formats a hex dump with sixteen bytes per row: `0000  7b 22 70 61 …  {"pa…`. */
 export function hexRows(bytes: Uint8Array): string {
   const rows: string[] = []
   for (let start = 0; start < bytes.length; start += ROW_BYTES) {

@@ -14,9 +14,9 @@ export interface Column {
 export interface TypeMismatch {
   readonly path: string
   /** The field's type in this record. */
-  readonly here: string
+  readonly typeInRecord: string
   /** The field's type in the neighbouring records. */
-  readonly there: string
+  readonly typeInNeighbours: string
 }
 
 type Fields = ReadonlyMap<string, JsonField>
@@ -41,7 +41,7 @@ const KIND_NAMES: Readonly<Record<JsonKind, string>> = {
 }
 
 /**
- * @param records null for those that are not JSON objects.
+ * @param records the fields of each record; null for a record that is not a JSON object.
  * @returns the fields that vary, ids last; empty if plain text is more informative.
  */
 export function columnsOf(records: readonly (Fields | null)[]): Column[] {
@@ -50,7 +50,7 @@ export function columnsOf(records: readonly (Fields | null)[]): Column[] {
   if (objects.length === 0 || objects.length < all.length * COMMON_FRACTION) return []
   const paths = new Set(objects.flatMap((fields) => [...fields.keys()]))
   return [...paths]
-    .map((path) => describe(path, objects))
+    .map((path) => fieldStatistics(path, objects))
     .filter(({ count, differentCount: distinctCount }) => {
       return count >= objects.length * COMMON_FRACTION && (distinctCount > 1 || objects.length === 1)
     })
@@ -59,7 +59,7 @@ export function columnsOf(records: readonly (Fields | null)[]): Column[] {
     .map(({ path, kind }) => ({ path, kind }))
 }
 
-function describe(path: string, objects: readonly Fields[]) {
+function fieldStatistics(path: string, objects: readonly Fields[]) {
   const values = objects.flatMap((fields) => fields.get(path) ?? [])
   const distinctCount = new Set(values.map(({ text }) => text)).size
   const length = Math.max(...values.map(({ text }) => text.length))
@@ -86,6 +86,6 @@ export function typeMismatches(record: Fields, neighbours: readonly Fields[]): T
     const others = new Set(neighbours.map((fields) => fields.get(path)?.kind ?? null))
     const [other] = others
     if (others.size !== 1 || other === null || other === undefined || other === kind) return []
-    return [{ path, here: KIND_NAMES[kind], there: KIND_NAMES[other] }]
+    return [{ path, typeInRecord: KIND_NAMES[kind], typeInNeighbours: KIND_NAMES[other] }]
   })
 }

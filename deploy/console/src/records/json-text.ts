@@ -7,7 +7,7 @@ export type JsonKind = 'string' | 'number' | 'boolean' | 'null' | 'array'
 
 export interface JsonField {
   readonly kind: JsonKind
-  /** As written, with the quotes of a string. */
+  /** The value's source text, including the quotes of a string. */
   readonly text: string
 }
 
@@ -69,7 +69,7 @@ export function fieldsOf(text: string): Map<string, JsonField> {
   return fields
 }
 
-/** One line for each field or item, as JSON is usually printed. Empty objects and arrays stay on their line. */
+/** Splits JSON into lines for pretty-printing, one per field or item. Empty objects and arrays stay on one line. */
 export function linesOf(text: string): JsonLine[] {
   const lines: JsonLine[] = []
   const names: string[] = []

@@ -31,11 +31,11 @@ export function partitionOf(filter: string): number | null {
 
 /** Returns the filter restricted to `partition`, or to no particular partition if that is null. */
 export function withPartition(filter: string, partition: number | null): string {
-  const rest = filter.replace(PARTITION_TERM, ' ').replace(/\s+/g, ' ').trim()
-  return partition === null ? rest : `p=${partition} ${rest}`.trim()
+  const otherTerms = filter.replace(PARTITION_TERM, ' ').replace(/\s+/g, ' ').trim()
+  return partition === null ? otherTerms : `p=${partition} ${otherTerms}`.trim()
 }
 
-/** A term that finds records with exactly this key. */
+/** Returns a filter term that finds records with exactly this key. */
 export function keyTerm(key: string): string {
   return /[\s"*\\]/.test(key) ? `key="${key.replace(/["\\]/g, '\\$&')}"` : `key=${key}`
 }

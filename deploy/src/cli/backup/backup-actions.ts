@@ -13,7 +13,7 @@ import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupDirectory } from './backup-directory.ts'
 import type { BackupProgress } from './backup-run.ts'
-import { countState, countsText, summarize } from './backup-summary.ts'
+import { countState, countsText, summarizeProblems } from './backup-summary.ts'
 import { currentFiles, recordFiles } from './manifest.ts'
 import type { MissedRange } from './partition-copy.ts'
 import { type BackupReport, takeBackup } from './take-backup.ts'
@@ -40,7 +40,7 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
   const shutdown = new ShutdownSignal()
   const bar = new ProgressLine(process.stderr, options.output)
   const startedMs = performance.now()
-  let last: BackupProgress | null = null
+  let lastProgress: BackupProgress | null = null
   try {
     using directory = new BackupDirectory(path)
     const report = await withClient(options, (client) =>
@@ -63,7 +63,7 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
           )
         },
         onProgress: (progress) => {
-          last = progress
+          lastProgress = progress
           if (options.quiet !== true) bar.show(progressText(progress, performance.now() - startedMs), progress)
         },
       }),
@@ -71,10 +71,10 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
     bar.stop()
     for (const omission of report.omissions) if (omission.code !== 'INCOMPLETE') printWarning(omission, options.output)
     if (options.quiet !== true) printReport(report, path, performance.now() - startedMs, options.output)
-    if (report.failures.length > 0) throw incomplete(report)
+    if (report.failures.length > 0) throw incompleteBackupError(report)
   } catch (error) {
     bar.stop()
-    throw shutdown.signal.aborted ? interrupted(last) : error
+    throw shutdown.signal.aborted ? interruptedBackupError(lastProgress) : error
   } finally {
     shutdown.release()
   }
@@ -143,13 +143,13 @@ function missedWarning({
   }
 }
 
-function incomplete({ failures }: BackupReport): CommandError {
-  const message = `the backup is incomplete: ${summarize(failures.map(({ code, message }) => `${code}: ${message}`))}`
+function incompleteBackupError({ failures }: BackupReport): CommandError {
+  const message = `the backup is incomplete: ${summarizeProblems(failures.map(({ code, message }) => `${code}: ${message}`))}`
   const hint = failures[0]?.hint ?? 'run the command again'
   return new CommandError('INCOMPLETE', message, hint, EXIT_STATUS.unhealthy)
 }
 
-function interrupted(progress: BackupProgress | null): CommandError {
+function interruptedBackupError(progress: BackupProgress | null): CommandError {
   const { recordCount = 0 } = progress ?? {}
   return interruptedError(`stopped after ${counted(recordCount, 'record')}`, 'the same command continues from there')
 }

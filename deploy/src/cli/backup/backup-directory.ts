@@ -90,18 +90,18 @@ export class BackupDirectory implements StateStore, Disposable {
   ): Promise<StoredFile> {
     const { files } = this
     const temporary = this.pathOf(`state-${randomBytes(8).toString('hex')}${TEMPORARY_ENDING}`)
-    const output = <Result>(step: () => Result): Result => withOutputErrors(this.path, step)
+    const guardOutput = <Result>(step: () => Result): Result => withOutputErrors(this.path, step)
     const hash = createHash('sha256')
     let bytes = 0
-    const fd = output(() => files.create(temporary))
+    const fd = guardOutput(() => files.create(temporary))
     try {
       for await (const chunk of chunks) {
         const buffer = Buffer.from(chunk)
-        output(() => files.write(fd, buffer))
+        guardOutput(() => files.write(fd, buffer))
         hash.update(buffer)
         bytes += buffer.length
       }
-      output(() => files.sync(fd))
+      guardOutput(() => files.sync(fd))
     } catch (error) {
       files.remove(temporary)
       throw error
@@ -111,7 +111,7 @@ export class BackupDirectory implements StateStore, Disposable {
     const sha256 = hash.digest('hex')
     const path = pathOf(sha256)
     const target = this.pathOf(path)
-    output(() => {
+    guardOutput(() => {
       files.makeFolder(dirname(target))
       files.rename(temporary, target, dirname(target))
     })
@@ -133,15 +133,15 @@ export class BackupDirectory implements StateStore, Disposable {
 
   async *readLines(file: StoredFile): AsyncGenerator<string> {
     await this.verifyText(file)
-    let rest = ''
+    let partialLine = ''
     // Not `readline`, which also splits at the Unicode line separators that JSON leaves unescaped.
     for await (const chunk of createReadStream(this.pathOf(file.path), { encoding: 'utf8' })) {
       const lines = (chunk as string).split('\n')
-      lines[0] = rest + lines[0]
-      rest = lines.pop()!
+      lines[0] = partialLine + lines[0]
+      partialLine = lines.pop()!
       yield* lines
     }
-    if (rest !== '') yield rest
+    if (partialLine !== '') yield partialLine
   }
 
   /**

@@ -98,7 +98,7 @@ async function run(log: FakeLog, path: string, files: BackupFiles): Promise<void
     onLostFile: () => {},
   }
   const context: CopyContext = {
-    backupDirectory: backupDirectory,
+    backupDirectory,
     source: log.source(),
     signal: NEVER,
     limiter: null,

@@ -1,8 +1,8 @@
 /**
  * Context shared by the parts of a backup run: its options, and the state that is not yet in the manifest.
  *
- * A "run" is one invocation of `stratalog backup`. A "pass" reads every part once. A run makes another pass if a queue
- * deleted jobs before they were saved.
+ * A "run" is one invocation of `stratalog backup`. A "part" saves one kind of state, such as groups or records. A
+ * "pass" executes every part once. A run makes another pass if a queue deleted jobs before they were saved.
  */
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
@@ -33,8 +33,9 @@ export interface BackupOptions {
   readonly transactionWaitMs: number
   readonly signal: AbortSignal
   readonly onProgress: (progress: BackupProgress) => void
+  /** Called for records that could not be saved, because they were deleted or corrupt. */
   readonly onMissed: (missed: MissedRange) => void
-  /** A file of the backup was missing or corrupt, so its partition is copied again. */
+  /** Called if a file of the backup was missing or corrupt, so that its partition is copied again. */
   readonly onLostFile: (problem: string) => void
 }
 
@@ -57,7 +58,7 @@ export class BackupPass {
   readonly delayedJobs: Map<string, DelayedJobsFile | null> = new Map()
   /** Ids of the topics that the pass has saved. */
   readonly topicIds: Set<string> = new Set()
-  /** Errors that leave the backup incomplete and may not recur in another run. */
+  /** Errors that leave the backup incomplete. Another run might succeed. */
   readonly failures: StratalogError[] = []
   /** State that the pass did not save, including the failures. */
   readonly omissions: Omission[] = []
@@ -71,8 +72,8 @@ export class BackupPass {
   }
 
   /** Records that a part was omitted because brokers of an earlier release cannot export it. */
-  omitUnsupported(part: BackupPart, what = nounsOf(part)): void {
-    const message = `${what} were not saved, because a broker runs an earlier release`
+  omitUnsupported(part: BackupPart, subject = nounsOf(part)): void {
+    const message = `${subject} were not saved, because a broker runs an earlier release`
     this.omissions.push({ code: 'OLD_BROKERS', topicId: null, message, hint: 'run the backup again after the upgrade' })
   }
 }

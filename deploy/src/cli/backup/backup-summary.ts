@@ -26,15 +26,15 @@ export function countsText({ delayedJobCount, scheduleCount, settingCount }: Sta
 }
 
 /** Joins the first problems into one line. */
-export function summarize(problems: readonly string[]): string {
+export function summarizeProblems(problems: readonly string[]): string {
   const more = problems.length > PROBLEMS_MAX ? `; and ${problems.length - PROBLEMS_MAX} more` : ''
   return problems.slice(0, PROBLEMS_MAX).join('; ') + more
 }
 
 const LISTED_MAX = 10
 
-/** A list of bounded length, for messages. */
-export function listed(names: readonly string[]): string {
+/** Joins the first names with commas, and gives only the count of the others. */
+export function formatNames(names: readonly string[]): string {
   const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
   return names.slice(0, LISTED_MAX).join(', ') + more
 }

@@ -1,9 +1,9 @@
 /** Checks that every topic of a restore can be created or continued, before anything is written. */
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import type { BackupDirectory } from './backup-directory.ts'
-import { listed } from './backup-summary.ts'
+import { formatNames } from './backup-summary.ts'
 import { forEachConcurrently } from './for-each-concurrently.ts'
-import { effectiveConfig, firstOpenOffset } from './manifest.ts'
+import { effectiveConfig, firstUnfinishedOffset } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
 import { hasImportBegun } from './parts/delayed-jobs.ts'
 import { PartitionRestore, type RestoreContext } from './restore-partition.ts'
@@ -38,7 +38,7 @@ export async function checkTopics(run: RestoreRun, directory: BackupDirectory): 
   if (originals.length === 0) return
   options.onWarning({
     code: 'TOPICS_UNCHANGED',
-    message: `the cluster still has the topics that were saved, so their settings, groups and delayed jobs stay as they are: ${listed(originals)}`,
+    message: `the cluster still has the topics that were saved, so their settings, groups and delayed jobs stay as they are: ${formatNames(originals)}`,
     hint: 'only groups that no longer exist are restored; use --rename for a copy as of the backup',
   })
 }
@@ -109,7 +109,7 @@ function firstNeededOffset(
   const firstOpenOffsets = plan.groups
     .flatMap(({ queues }) => queues)
     .filter((progress) => progress.topic === name && progress.partition === partition)
-    .map(firstOpenOffset)
+    .map(firstUnfinishedOffset)
   const deletesDoneJobs = effectiveConfig(saved, 'queue.done.jobs') === 'delete'
   return deletesDoneJobs && firstOpenOffsets.length > 0 ? Math.min(...firstOpenOffsets) : startOffset
 }

@@ -11,10 +11,10 @@ export async function forEachConcurrently<Item>(
   countMax: number,
   task: (item: Item) => Promise<void>,
 ): Promise<void> {
-  const rest = items.values()
+  const remainingItems = items.values()
   const failures: unknown[] = []
   const work = async (): Promise<void> => {
-    for (const item of rest) {
+    for (const item of remainingItems) {
       if (failures.length > 0) return
       try {
         await task(item)

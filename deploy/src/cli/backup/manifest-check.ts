@@ -20,13 +20,13 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/
 /** The subdirectory of a compacted copy. */
 const COMPACTED_DIRECTORY = /\/compacted-[0-9a-f]{8}(?=\/[^/]+$)/
 
-/** Paths are checked too: a manifest from an untrusted source must not name files outside the backup. */
-export function checkManifest(json: unknown, refuse: Reject): void {
-  const manifest = fieldsOf(json, 'the file', refuse)
+/** Calls `reject` for an invalid manifest. Checks paths too, so that it cannot name files outside the backup. */
+export function checkManifest(json: unknown, reject: Reject): void {
+  const manifest = fieldsOf(json, 'the file', reject)
   const { version } = manifest
-  const check = new FieldCheck(refuse, version === BACKUP_VERSION)
-  check.that(manifest['format'] === BACKUP_FORMAT, 'format', manifest['format'])
-  check.that(version === 1 || version === BACKUP_VERSION, 'version', version)
+  const check = new FieldCheck(reject, version === BACKUP_VERSION)
+  check.assert(manifest['format'] === BACKUP_FORMAT, 'format', manifest['format'])
+  check.assert(version === 1 || version === BACKUP_VERSION, 'version', version)
   for (const name of ['release', 'clusterId']) check.text(manifest[name], name)
   check.matches(TIME, manifest['createdAt'], 'createdAt')
   if (manifest['asOf'] !== null) check.matches(TIME, manifest['asOf'], 'asOf')
@@ -36,7 +36,7 @@ export function checkManifest(json: unknown, refuse: Reject): void {
   for (const [index, value] of check.list(manifest['groups'], 'groups').entries()) {
     checkGroup(check, check.object(value, `groups[${index}]`), `groups[${index}]`)
   }
-  if (check.isCurrent) checkClusterState(check, manifest)
+  if (check.isCurrentVersion) checkClusterState(check, manifest)
   if (manifest['access'] === null) return
   const access = check.object(manifest['access'], 'access')
   check.list(access['acls'], 'access.acls')
@@ -49,7 +49,7 @@ function checkClusterState(check: FieldCheck, { foundingId, settings, omissions 
   for (const [index, value] of (settings === null ? [] : check.list(settings, 'settings')).entries()) {
     const scope = check.object(value, `settings[${index}]`)
     if (scope['brokerId'] !== null) check.integer(scope['brokerId'], `settings[${index}].brokerId`)
-    check.texts(scope['settings'], `settings[${index}].settings`)
+    check.textMap(scope['settings'], `settings[${index}].settings`)
   }
   for (const [index, value] of check.list(omissions, 'omissions').entries()) {
     const { topicId, ...texts } = check.object(value, `omissions[${index}]`)
@@ -62,7 +62,7 @@ function checkStoredFile(check: FieldCheck, value: unknown, field: string, pathO
   const { path, bytes, sha256 } = check.object(value, field)
   check.matches(SHA256, sha256, `${field}.sha256`)
   check.integer(bytes, `${field}.bytes`)
-  check.that(path === pathOf(String(sha256)), `${field}.path`, path)
+  check.assert(path === pathOf(String(sha256)), `${field}.path`, path)
 }
 
 function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
@@ -70,10 +70,10 @@ function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
   check.matches(TOPIC_ID, topic['topicId'], `${field}.topicId`)
   if (topic['missingSince'] !== null) check.matches(TIME, topic['missingSince'], `${field}.missingSince`)
   check.integer(topic['replicationFactor'], `${field}.replicationFactor`)
-  check.texts(topic['configs'], `${field}.configs`)
+  check.textMap(topic['configs'], `${field}.configs`)
   const topicIdentity = { name: String(topic['name']), topicId: String(topic['topicId']) }
-  if (check.isCurrent) check.texts(topic['inheritedConfigs'], `${field}.inheritedConfigs`)
-  if (check.isCurrent && topic['delayedJobs'] !== null) {
+  if (check.isCurrentVersion) check.textMap(topic['inheritedConfigs'], `${field}.inheritedConfigs`)
+  if (check.isCurrentVersion && topic['delayedJobs'] !== null) {
     const file = check.object(topic['delayedJobs'], `${field}.delayedJobs`)
     checkStoredFile(check, file, `${field}.delayedJobs`, (sha256) => delayedJobsPath(topicIdentity, sha256))
     for (const name of ['delayedJobCount', 'scheduleCount']) check.integer(file[name], `${field}.delayedJobs.${name}`)
@@ -91,7 +91,7 @@ function checkPartition(
   index: number,
   field: string,
 ): void {
-  check.that(partition.partition === index, `${field}.partition`, partition.partition)
+  check.assert(partition.partition === index, `${field}.partition`, partition.partition)
   check.integer(partition.logStartOffset, `${field}.logStartOffset`)
   check.integer(partition.endOffset, `${field}.endOffset`)
   if (partition.lastBatch !== null) {
@@ -100,14 +100,14 @@ function checkPartition(
     check.integer(leaderEpoch, `${field}.lastBatch.leaderEpoch`)
   }
   checkRecordFiles(check, partition, directory, field)
-  if (!check.isCurrent) return
+  if (!check.isCurrentVersion) return
   for (const flag of ['hasStaleKeys', 'hasLostFiles'] as const) {
-    check.that(typeof partition[flag] === 'boolean', `${field}.${flag}`, partition[flag])
+    check.assert(typeof partition[flag] === 'boolean', `${field}.${flag}`, partition[flag])
   }
   if (partition.compacted === null) return
   const compacted = check.object(partition.compacted, `${field}.compacted`)
   const endOffset = check.integer(compacted['endOffset'], `${field}.compacted.endOffset`)
-  check.that(endOffset <= partition.endOffset, `${field}.compacted.endOffset`, endOffset)
+  check.assert(endOffset <= partition.endOffset, `${field}.compacted.endOffset`, endOffset)
   checkRecordFiles(check, { endOffset, files: compacted['files'] }, directory, `${field}.compacted`)
 }
 
@@ -124,11 +124,11 @@ function checkRecordFiles(
     for (const each of ['batchCount', 'recordCount', 'bytes']) check.integer(fields[each], `${name}.${each}`)
     const startOffset = check.integer(fields['startOffset'], `${name}.startOffset`)
     const endOffset = check.integer(fields['endOffset'], `${name}.endOffset`)
-    check.that(startOffset >= end, `${name}.startOffset`, startOffset)
-    check.that(endOffset > startOffset && endOffset <= copy.endOffset, `${name}.endOffset`, endOffset)
+    check.assert(startOffset >= end, `${name}.startOffset`, startOffset)
+    check.assert(endOffset > startOffset && endOffset <= copy.endOffset, `${name}.endOffset`, endOffset)
     check.matches(SHA256, fields['sha256'], `${name}.sha256`)
     const plainPath = String(fields['path']).replace(COMPACTED_DIRECTORY, '')
-    check.that(plainPath === `${directory}/${recordFileName(startOffset)}`, `${name}.path`, fields['path'])
+    check.assert(plainPath === `${directory}/${recordFileName(startOffset)}`, `${name}.path`, fields['path'])
     end = endOffset
   }
 }
@@ -138,11 +138,11 @@ function checkGroup(check: FieldCheck, group: Fields, field: string): void {
   for (const [at, offset] of check.list(group['offsets'], `${field}.offsets`).entries()) {
     checkOffset(check, offset, `${field}.offsets[${at}]`)
   }
-  if (!check.isCurrent) return
-  check.texts(group['settings'], `${field}.settings`)
+  if (!check.isCurrentVersion) return
+  check.textMap(group['settings'], `${field}.settings`)
   if (group['protocol'] !== null) {
     const { isClassic, protocolType } = check.object(group['protocol'], `${field}.protocol`)
-    check.that(typeof isClassic === 'boolean', `${field}.protocol.isClassic`, isClassic)
+    check.assert(typeof isClassic === 'boolean', `${field}.protocol.isClassic`, isClassic)
     check.text(protocolType, `${field}.protocol.protocolType`)
   }
   for (const [at, progress] of check.list(group['queues'], `${field}.queues`).entries()) {
@@ -150,7 +150,7 @@ function checkGroup(check: FieldCheck, group: Fields, field: string): void {
     const { endOffset, openJobs } = checkTopicPartition(check, progress, name)
     check.integer(endOffset, `${name}.endOffset`)
     for (const job of check.list(openJobs, `${name}.openJobs`)) {
-      check.that(Array.isArray(job) && job.length === 3 && job.every(Number.isSafeInteger), `${name}.openJobs`, job)
+      check.assert(Array.isArray(job) && job.length === 3 && job.every(Number.isSafeInteger), `${name}.openJobs`, job)
     }
   }
   for (const [at, controls] of check.list(group['controls'], `${field}.controls`).entries()) {
@@ -162,7 +162,7 @@ function checkControls(check: FieldCheck, value: unknown, field: string): void {
   const { topic, topicId, paused, rateLimit, bindings } = check.object(value, field)
   check.matches(TOPIC_NAME, topic, `${field}.topic`)
   check.matches(TOPIC_ID, topicId, `${field}.topicId`)
-  check.that(typeof paused === 'boolean', `${field}.paused`, paused)
+  check.assert(typeof paused === 'boolean', `${field}.paused`, paused)
   if (rateLimit !== null) {
     const { max, periodMs } = check.object(rateLimit, `${field}.rateLimit`)
     check.integer(max, `${field}.rateLimit.max`)
@@ -180,7 +180,7 @@ function checkControls(check: FieldCheck, value: unknown, field: string): void {
   }
 }
 
-/** @returns all fields of the value. */
+/** Checks the topic, topic id and partition of an object, and returns all its fields. */
 function checkTopicPartition(check: FieldCheck, value: unknown, field: string): Fields {
   const fields = check.object(value, field)
   check.matches(TOPIC_NAME, fields['topic'], `${field}.topic`)
@@ -192,53 +192,53 @@ function checkTopicPartition(check: FieldCheck, value: unknown, field: string): 
 function checkOffset(check: FieldCheck, value: unknown, field: string): void {
   const { offset, leaderEpoch, metadata } = checkTopicPartition(check, value, field)
   // Kafka clients may commit negative offsets.
-  check.that(Number.isSafeInteger(offset), `${field}.offset`, offset)
+  check.assert(Number.isSafeInteger(offset), `${field}.offset`, offset)
   if (leaderEpoch !== null) check.integer(leaderEpoch, `${field}.leaderEpoch`)
   check.text(metadata, `${field}.metadata`)
 }
 
-export function fieldsOf(value: unknown, field: string, refuse: Reject): Fields {
+export function fieldsOf(value: unknown, field: string, reject: Reject): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
-  return refuse(`${field} is not a JSON object`)
+  return reject(`${field} is not a JSON object`)
 }
 
 class FieldCheck {
-  /** False for version 1, which lacks some fields. */
-  readonly isCurrent: boolean
-  readonly #refuse: Reject
+  /** Whether the manifest has the current format version. Version 1 lacks some fields. */
+  readonly isCurrentVersion: boolean
+  readonly #reject: Reject
 
-  constructor(refuse: Reject, isCurrent: boolean) {
-    this.isCurrent = isCurrent
-    this.#refuse = refuse
+  constructor(reject: Reject, isCurrentVersion: boolean) {
+    this.isCurrentVersion = isCurrentVersion
+    this.#reject = reject
   }
 
-  that(holds: boolean, field: string, value: unknown): void {
-    if (!holds) this.#refuse(`${field} cannot be ${JSON.stringify(value)?.slice(0, 100) ?? 'missing'}`)
+  assert(condition: boolean, field: string, value: unknown): void {
+    if (!condition) this.#reject(`${field} cannot be ${JSON.stringify(value)?.slice(0, 100) ?? 'missing'}`)
   }
 
   object(value: unknown, field: string): Fields {
-    return fieldsOf(value, field, this.#refuse)
+    return fieldsOf(value, field, this.#reject)
   }
 
   list(value: unknown, field: string): readonly unknown[] {
-    this.that(Array.isArray(value), field, value)
+    this.assert(Array.isArray(value), field, value)
     return value as readonly unknown[]
   }
 
   text(value: unknown, field: string): void {
-    this.that(typeof value === 'string', field, value)
+    this.assert(typeof value === 'string', field, value)
   }
 
-  texts(value: unknown, field: string): void {
+  textMap(value: unknown, field: string): void {
     for (const [key, each] of Object.entries(this.object(value, field))) this.text(each, `${field}.${key}`)
   }
 
   matches(pattern: RegExp, value: unknown, field: string): void {
-    this.that(typeof value === 'string' && pattern.test(value), field, value)
+    this.assert(typeof value === 'string' && pattern.test(value), field, value)
   }
 
   integer(value: unknown, field: string): number {
-    this.that(Number.isSafeInteger(value) && Number(value) >= 0, field, value)
+    this.assert(Number.isSafeInteger(value) && Number(value) >= 0, field, value)
     return Number(value)
   }
 }

@@ -9,34 +9,34 @@ import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest } from './manifest.t
 import { checkManifest, fieldsOf, type Reject } from './manifest-check.ts'
 import { upgradeManifest } from './manifest-upgrade.ts'
 
-const CHECKSUM_LINE = ' "sha256": "'
-const LAST_LINES = '"\n}\n'
+const CHECKSUM_PREFIX = ' "sha256": "'
+const CHECKSUM_SUFFIX = '"\n}\n'
 
 export function encodeManifest(manifest: BackupManifest): string {
   const content = `${JSON.stringify(manifest, null, 1).slice(0, -2)},\n`
-  return `${content}${CHECKSUM_LINE}${sha256Of(content)}${LAST_LINES}`
+  return `${content}${CHECKSUM_PREFIX}${sha256Of(content)}${CHECKSUM_SUFFIX}`
 }
 
 /**
- * Errors: BACKUP_DAMAGED; UNSUPPORTED_BACKUP for a later version.
- * @param path for errors.
+ * Parses and validates a manifest. Errors: BACKUP_DAMAGED; UNSUPPORTED_BACKUP for a later version.
+ * @param path the file's path, for error messages.
  */
 export function decodeManifest(text: string, path: string): BackupManifest {
-  const refuse = (reason: string): never => {
+  const reject = (reason: string): never => {
     throw corruptBackupError(`${path} is corrupt: ${reason}`)
   }
-  const at = text.lastIndexOf(`\n${CHECKSUM_LINE}`) + 1
-  if (at === 0 || !text.endsWith(LAST_LINES)) refuse('it has no checksum, so it is truncated or not a manifest')
-  const wanted = text.slice(at + CHECKSUM_LINE.length, -LAST_LINES.length)
-  const found = sha256Of(text.slice(0, at))
-  const json = parseJson(text, refuse)
-  const { format, version } = fieldsOf(json, 'the file', refuse)
+  const at = text.lastIndexOf(`\n${CHECKSUM_PREFIX}`) + 1
+  if (at === 0 || !text.endsWith(CHECKSUM_SUFFIX)) reject('it has no checksum, so it is truncated or not a manifest')
+  const expectedSha256 = text.slice(at + CHECKSUM_PREFIX.length, -CHECKSUM_SUFFIX.length)
+  const actualSha256 = sha256Of(text.slice(0, at))
+  const json = parseJson(text, reject)
+  const { format, version } = fieldsOf(json, 'the file', reject)
   if (format === BACKUP_FORMAT && Number(version) > BACKUP_VERSION) {
     const message = `${path} has version ${version} of the format; this release reads ${BACKUP_VERSION}`
     throw new CommandError('UNSUPPORTED_BACKUP', message, 'use the release that wrote the backup, or a later one')
   }
-  if (wanted !== found) refuse(`its lines have the SHA-256 ${found}, not ${wanted}`)
-  checkManifest(json, refuse)
+  if (expectedSha256 !== actualSha256) reject(`its lines have the SHA-256 ${actualSha256}, not ${expectedSha256}`)
+  checkManifest(json, reject)
   const { sha256: _, ...manifest } = json as BackupManifest & { readonly sha256: string }
   return version === BACKUP_VERSION ? manifest : upgradeManifest(manifest)
 }
@@ -53,10 +53,10 @@ function sha256Of(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }
 
-function parseJson(text: string, refuse: Reject): unknown {
+function parseJson(text: string, reject: Reject): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    return refuse(error instanceof Error ? error.message : String(error))
+    return reject(error instanceof Error ? error.message : String(error))
   }
 }

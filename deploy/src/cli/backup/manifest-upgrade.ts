@@ -1,7 +1,7 @@
 /** Upgrades a manifest of version 1, which release 0.2.0 wrote. Its files stay as they are. */
 import { BACKUP_VERSION, type BackupManifest, type BackupTopic, newGroup, type Omission } from './manifest.ts'
 
-const OLD_FORMAT: Omission = {
+const OLD_FORMAT_OMISSION: Omission = {
   code: 'OLD_BACKUP',
   topicId: null,
   message:
@@ -19,7 +19,7 @@ export function upgradeManifest(old: BackupManifest): BackupManifest {
     topics: old.topics.map(upgradeTopic),
     groups: old.groups.map(({ groupId, offsets }) => ({ ...newGroup(groupId), offsets })),
     settings: null,
-    omissions: [OLD_FORMAT],
+    omissions: [OLD_FORMAT_OMISSION],
   }
 }
 

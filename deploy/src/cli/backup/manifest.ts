@@ -10,7 +10,7 @@
 import type { Acl, EntityQuotas } from '@stratalog/client'
 
 export const BACKUP_FORMAT = 'stratalog-backup'
-/** Later versions are refused; version 1 is upgraded when it is read. */
+/** Later versions are rejected; version 1 is upgraded when it is read. */
 export const BACKUP_VERSION = 2
 export const MANIFEST_FILE = 'backup.json'
 export const TOPICS_DIRECTORY = 'topics'
@@ -44,7 +44,7 @@ export interface Omission {
   readonly hint: string
 }
 
-/** The dynamic settings of one broker, or with a null `brokerId` those of all brokers. */
+/** The dynamic settings of one broker, or the cluster-wide ones if `brokerId` is null. */
 export interface BackupSettings {
   readonly brokerId: number | null
   readonly settings: Readonly<Record<string, string>>
@@ -59,7 +59,7 @@ export interface StoredFile {
   readonly sha256: string
 }
 
-/** One {@link BackupJob} per line. */
+/** The file of a topic's delayed jobs and schedules, with one {@link BackupJob} per line. */
 export interface DelayedJobsFile extends StoredFile {
   readonly delayedJobCount: number
   readonly scheduleCount: number
@@ -68,6 +68,7 @@ export interface DelayedJobsFile extends StoredFile {
 /** A StoredDelayedJob of backup.proto, with bytes in base64. */
 export interface BackupJob {
   readonly id: string
+  /** The time of the next run, or with `isPut` the expiry of the id; ms since 1970. */
   readonly dueMs: number
   /** Orders jobs with the same due time. */
   readonly sequence?: number
@@ -75,7 +76,9 @@ export interface BackupJob {
   readonly cron: string
   readonly timeZone: string
   readonly priority: number
+  /** Whether the client chose the id, which then deduplicates jobs for five minutes after the job is enqueued. */
   readonly keepsId: boolean
+  /** Whether the job has been enqueued, so that only its id remains for deduplication. */
   readonly isPut: boolean
   /** The user who created the schedule; absent for other jobs. */
   readonly owner?: {
@@ -197,7 +200,7 @@ export interface BackupAccess {
   readonly quotas: readonly EntityQuotas[]
 }
 
-/** An entry of the file of users; bytes are in base64. */
+/** An entry of the users file; bytes are in base64. */
 export interface BackupCredential {
   readonly user: string
   readonly mechanism: string
@@ -226,13 +229,13 @@ export function newGroup(groupId: string): BackupGroup {
   return { groupId, protocol: null, settings: {}, offsets: [], queues: [], controls: [] }
 }
 
-/** The value that applies to the topic; undefined if no run could read it. */
+/** Returns the topic's value of a setting, whether set on it or inherited; undefined if no run could read it. */
 export function effectiveConfig({ configs, inheritedConfigs }: BackupTopic, key: string): string | undefined {
   return configs[key] ?? inheritedConfigs[key]
 }
 
 /** The offset below which all jobs are finished. */
-export function firstOpenOffset({ endOffset, openJobs }: BackupQueueProgress): number {
+export function firstUnfinishedOffset({ endOffset, openJobs }: BackupQueueProgress): number {
   return Math.min(openJobs[0]?.[0] ?? endOffset, endOffset)
 }
 
@@ -256,7 +259,7 @@ export function delayedJobsPath({ name, topicId }: TopicName, sha256: string): s
   return `${TOPICS_DIRECTORY}/${name}/${topicId}/delayed-jobs-${sha256.slice(0, 16)}.jsonl`
 }
 
-/** Follows Kafka's segment naming, so that segment tools can read the file. */
+/** Names a record file like a Kafka segment, so that segment tools can read the file. */
 export function recordFileName(startOffset: number): string {
   return `${String(startOffset).padStart(20, '0')}.log`
 }

@@ -17,15 +17,15 @@ interface PartitionRef {
 /**
  * Merges the result of a pass into the manifest.
  *
- * @param isComplete whether the run covered all topics. If not, the other topics keep their saved state.
+ * @param coversAllTopics whether the run covered all topics. If not, the other topics keep their saved state.
  */
-export function mergePass(manifest: BackupManifest, pass: BackupPass, isComplete: boolean): BackupManifest {
+export function mergePass(manifest: BackupManifest, pass: BackupPass, coversAllTopics: boolean): BackupManifest {
   const topics = manifest.topics.map((topic) => {
     const delayedJobs = pass.delayedJobs.get(topic.topicId)
     return delayedJobs === undefined ? topic : { ...topic, delayedJobs }
   })
   const keptOmissions = manifest.omissions.filter(({ topicId }) =>
-    topicId === null ? !isComplete : !pass.topicIds.has(topicId),
+    topicId === null ? !coversAllTopics : !pass.topicIds.has(topicId),
   )
   const omissions = new Map(
     [...keptOmissions, ...pass.omissions].map((each) => [`${each.topicId} ${each.message}`, each]),
@@ -33,7 +33,7 @@ export function mergePass(manifest: BackupManifest, pass: BackupPass, isComplete
   return {
     ...manifest,
     topics,
-    groups: clampToSavedEnds(mergeGroups(manifest.groups, pass, isComplete), topics),
+    groups: clampToSavedEnds(mergeGroups(manifest.groups, pass, coversAllTopics), topics),
     access: pass.access ?? manifest.access,
     settings: pass.settings ?? manifest.settings,
     omissions: [...omissions.values()],
@@ -41,19 +41,23 @@ export function mergePass(manifest: BackupManifest, pass: BackupPass, isComplete
 }
 
 /** A group keeps its saved positions in topics that the run did not read, including deleted ones. */
-function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete: boolean): readonly BackupGroup[] {
+function mergeGroups(
+  saved: readonly BackupGroup[],
+  pass: BackupPass,
+  coversAllTopics: boolean,
+): readonly BackupGroup[] {
   const found = pass.groups
   if (found === null) return saved
-  const isFresh = ({ topicId }: Pick<PartitionRef, 'topicId'>): boolean => pass.topicIds.has(topicId)
+  const wasReadInPass = ({ topicId }: Pick<PartitionRef, 'topicId'>): boolean => pass.topicIds.has(topicId)
   const merged = <Each extends Pick<PartitionRef, 'topicId'>>(fresh: readonly Each[], old: readonly Each[]): Each[] => [
-    ...fresh.filter(isFresh),
-    ...old.filter((each) => !isFresh(each)),
+    ...fresh.filter(wasReadInPass),
+    ...old.filter((each) => !wasReadInPass(each)),
   ]
   const savedById = new Map(saved.map((group) => [group.groupId, group]))
   return [...new Set([...savedById.keys(), ...found.keys()])].sort().map((groupId) => {
     const fresh = found.get(groupId) ?? newGroup(groupId)
     const old = savedById.get(groupId) ?? newGroup(groupId)
-    const isInRun = isComplete || [...fresh.offsets, ...fresh.queues].some(isFresh)
+    const isInRun = coversAllTopics || [...fresh.offsets, ...fresh.queues].some(wasReadInPass)
     return {
       ...(isInRun ? fresh : old),
       offsets: merged(fresh.offsets, old.offsets),
@@ -69,7 +73,10 @@ function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete
  */
 function clampToSavedEnds(groups: readonly BackupGroup[], topics: readonly BackupTopic[]): BackupGroup[] {
   const partitionsById = new Map(topics.map(({ topicId, partitions }) => [topicId, partitions]))
-  const limited = <Each extends PartitionRef>(all: readonly Each[], limit: (each: Each, end: number) => Each): Each[] =>
+  const clampEach = <Each extends PartitionRef>(
+    all: readonly Each[],
+    limit: (each: Each, end: number) => Each,
+  ): Each[] =>
     all.flatMap((each) => {
       const end = partitionsById.get(each.topicId)?.[each.partition]?.endOffset
       return end === undefined ? [] : [limit(each, end)]
@@ -77,8 +84,8 @@ function clampToSavedEnds(groups: readonly BackupGroup[], topics: readonly Backu
   return groups
     .map((group) => ({
       ...group,
-      offsets: limited(group.offsets, (each, end) => ({ ...each, offset: Math.min(each.offset, end) })),
-      queues: limited(group.queues, (each, end) => ({
+      offsets: clampEach(group.offsets, (each, end) => ({ ...each, offset: Math.min(each.offset, end) })),
+      queues: clampEach(group.queues, (each, end) => ({
         ...each,
         endOffset: Math.min(each.endOffset, end),
         openJobs: each.openJobs.filter(([offset]) => offset < end),
@@ -93,16 +100,16 @@ export function hasState({ protocol, settings, offsets, queues }: BackupGroup): 
 }
 
 /** Drops deleted topics, and files whose records the cluster has deleted or that a compacted copy has replaced. */
-export function pruned(manifest: BackupManifest): BackupManifest {
+export function pruneManifest(manifest: BackupManifest): BackupManifest {
   const topics = manifest.topics
     .filter(({ missingSince }) => missingSince === null)
-    .map((topic) => ({ ...topic, partitions: topic.partitions.map(prunedPartition) }))
+    .map((topic) => ({ ...topic, partitions: topic.partitions.map(prunePartition) }))
   const ids = new Set(topics.map(({ topicId }) => topicId))
   const omissions = manifest.omissions.filter(({ topicId }) => topicId === null || ids.has(topicId))
   return { ...manifest, topics, groups: clampToSavedEnds(manifest.groups, topics), omissions }
 }
 
-function prunedPartition(partition: BackupPartition): BackupPartition {
+function prunePartition(partition: BackupPartition): BackupPartition {
   const files = currentFiles(partition).filter(({ endOffset }) => endOffset > partition.logStartOffset)
   return { ...partition, files, compacted: null }
 }

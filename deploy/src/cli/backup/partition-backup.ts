@@ -24,7 +24,7 @@ const ROUNDS_MAX = 8
 
 /**
  * @param end the log end offset to copy up to, exclusive.
- * @returns false if compaction changed the log during every round. Errors: those of {@link PartitionCopy.run}.
+ * @returns false if compaction changed the log during every round. Errors: as {@link PartitionCopy.run}.
  */
 export async function backUpPartition(
   context: CopyContext,
@@ -72,8 +72,8 @@ function dropLostFiles({ backupDirectory, onLostFile }: CopyContext, partition: 
 }
 
 /**
- * Replaces the partition's compacted copy.
- * @returns its number of records.
+ * Copies the partition again from its log start, and stores the result as its compacted copy.
+ * @returns the number of records in that copy.
  */
 async function copyAgain(context: CopyContext, topic: BackupTopic, partition: BackupPartition): Promise<number> {
   const { endOffset } = partition

@@ -25,7 +25,7 @@ import {
   recordFileName,
 } from './manifest.ts'
 import { isCorruptBackupError } from './manifest-json.ts'
-import { CONTINUED_BYTES, RecordFileWriter } from './record-file.ts'
+import { APPENDABLE_BYTES_MAX, RecordFileWriter } from './record-file.ts'
 import { splitOf } from './split-of.ts'
 
 /** Read-ahead per partition. */
@@ -43,7 +43,7 @@ export interface CopyContext {
   readonly onFile: () => void
   /** Reports records that could not be saved. */
   readonly onMissed: (missed: MissedRange) => void
-  /** A file was missing or corrupt, and has been dropped from the partition's entry. */
+  /** Called if a file was missing or corrupt, and has been dropped from the partition's entry. */
   readonly onLostFile: (problem: string) => void
 }
 
@@ -89,7 +89,7 @@ export class PartitionCopy {
 
   /**
    * Copies up to `end`, exclusive. Batches read before an error are kept.
-   * Errors: those of a replay source, such as OFFSET_OUT_OF_RANGE if the log is not the one that was saved.
+   * Errors: any error of the replay source, such as OFFSET_OUT_OF_RANGE if the log is not the one that was saved.
    */
   async run(end: number): Promise<void> {
     const { logStartOffset } = this.#partition
@@ -97,11 +97,11 @@ export class PartitionCopy {
       if (end < this.#position) throw this.#logMismatchError(end)
       if (logStartOffset > this.#position) this.#skipTo(logStartOffset, 'deleted')
       while (this.#position < end) await this.#readTo(end)
-      this.#complete()
+      this.#completeFile()
     } catch (error) {
       // After a write error the open file cannot be trusted. After any other error its batches are kept.
       if (isStratalogError(error, 'OUTPUT_FAILED')) this.#discard()
-      else this.#complete()
+      else this.#completeFile()
       throw error
     }
   }
@@ -115,7 +115,7 @@ export class PartitionCopy {
     try {
       for await (const chunk of source.read(split, options)) await this.#saveChunk(chunk, end)
     } catch (error) {
-      const logStartOffset = deletedBefore(error)
+      const logStartOffset = logStartOffsetOf(error)
       if (logStartOffset === null) throw error
       this.#partition.logStartOffset = Math.max(this.#partition.logStartOffset, logStartOffset)
       this.#skipTo(Math.min(logStartOffset, end), 'deleted')
@@ -136,7 +136,7 @@ export class PartitionCopy {
       return
     }
     const unseen = chunk.batches.filter((batch) => batch.header.baseOffset < end && this.#isUnseen(batch))
-    for (const batch of unseen) this.#noteCompaction(chunk.bytes, batch)
+    for (const batch of unseen) this.#detectCompaction(chunk.bytes, batch)
     // Replicas merge adjacent empty batches, and the result may extend beyond the range. Such a batch is skipped,
     // because it has no records and a restore fills gaps in the offsets.
     const batches = unseen.filter(
@@ -150,7 +150,7 @@ export class PartitionCopy {
     this.#position = Math.max(before, Math.min(chunk.nextOffset, end), (last?.header.lastOffset ?? -1) + 1)
     const recordCount = batches.reduce((sum, { header }) => sum + header.recordCount, 0)
     onRead(this.#position - before, recordCount, chunk.bytes.length)
-    if (this.#writer?.isFull === true) this.#complete()
+    if (this.#writer?.isFull === true) this.#completeFile()
     if (limiter !== null) await limiter.pace(chunk.bytes.length, signal)
   }
 
@@ -166,13 +166,13 @@ export class PartitionCopy {
     const isUnseen = lastOffset >= this.#position
     if (last === null) return isUnseen
     const coversLast = baseOffset <= last.baseOffset && lastOffset >= last.baseOffset
-    const isSameEpoch = coversLast ? leaderEpoch === last.leaderEpoch : leaderEpoch >= last.leaderEpoch
+    const isEpochConsistent = coversLast ? leaderEpoch === last.leaderEpoch : leaderEpoch >= last.leaderEpoch
     const crossesBoundary = baseOffset < last.baseOffset || (baseOffset < this.#position && isUnseen)
-    if (!isSameEpoch || (recordCount > 0 && crossesBoundary)) throw this.#logMismatchError(last.baseOffset)
+    if (!isEpochConsistent || (recordCount > 0 && crossesBoundary)) throw this.#logMismatchError(last.baseOffset)
     return isUnseen
   }
 
-  #noteCompaction(bytes: Buffer, { header, position }: BatchView): void {
+  #detectCompaction(bytes: Buffer, { header, position }: BatchView): void {
     if (header.recordCount <= header.lastOffsetDelta) this.sawCompaction = true
     const { tombstonesSafeUntilMs = Number.NEGATIVE_INFINITY } = this.#options
     if (lacksTombstones(bytes, position) && performance.now() >= tombstonesSafeUntilMs) {
@@ -199,9 +199,9 @@ export class PartitionCopy {
 
   #continueLastFile(): RecordFileWriter | null {
     const last = this.#extensibleFile()
-    if (last === null || last.bytes >= CONTINUED_BYTES) return null
+    if (last === null || last.bytes >= APPENDABLE_BYTES_MAX) return null
     try {
-      return RecordFileWriter.continuing(this.#context.backupDirectory, last)
+      return RecordFileWriter.appendingTo(this.#context.backupDirectory, last)
     } catch (error) {
       if (!isCorruptBackupError(error)) throw error
       this.#partition.files.pop()
@@ -211,8 +211,8 @@ export class PartitionCopy {
     }
   }
 
-  /** Adds the batches read so far to the backup. */
-  #complete(): void {
+  /** Completes the open file, and records the batches read so far in the partition's manifest entry. */
+  #completeFile(): void {
     const writer = this.#writer
     this.#writer = null
     const partition = this.#partition
@@ -239,7 +239,7 @@ export class PartitionCopy {
   /** Skips offsets that neither the cluster nor the backup has. */
   #skipTo(offset: number, cause: MissedRange['cause']): void {
     if (offset <= this.#position) return
-    this.#complete()
+    this.#completeFile()
     const { files, partition, endOffset } = this.#partition
     // Records that were deleted before the first run are not reported as missed.
     if (files.length > 0 || endOffset > 0 || cause === 'corrupt') {
@@ -269,7 +269,7 @@ export class PartitionCopy {
 }
 
 /** Returns the new log start offset if the error reports that part of the range was deleted; otherwise null. */
-function deletedBefore(error: unknown): number | null {
+function logStartOffsetOf(error: unknown): number | null {
   if (!isStratalogError(error, 'OFFSET_OUT_OF_RANGE') || error.metadata['reason'] !== 'deleted') return null
   return Number(error.metadata['logStartOffset'])
 }

@@ -34,7 +34,7 @@ export function* readBatches(
   }
 }
 
-/** Errors: BACKUP_DAMAGED when it is missing or too short. */
+/** Errors: BACKUP_DAMAGED if the file is missing or too short. */
 function openRecordFile(path: string, sizeBytes: number): number {
   let fd: number
   try {
@@ -50,8 +50,14 @@ function openRecordFile(path: string, sizeBytes: number): number {
   throw corruptBackupError(`${path} has ${size} bytes; ${sizeBytes} were written`)
 }
 
-/** @param restBytes bytes left in the file from `position`. */
-function readPiece(fd: number, path: string, position: number, wantedBytes: number, restBytes: number): BatchPiece {
+/** @param remainingBytes bytes left in the file from `position`. */
+function readPiece(
+  fd: number,
+  path: string,
+  position: number,
+  wantedBytes: number,
+  remainingBytes: number,
+): BatchPiece {
   const buffer = Buffer.allocUnsafe(wantedBytes)
   for (let filled = 0; filled < wantedBytes; ) {
     const bytes = readSync(fd, buffer, filled, wantedBytes - filled, position + filled)
@@ -63,7 +69,8 @@ function readPiece(fd: number, path: string, position: number, wantedBytes: numb
     const last = batches.at(-1)
     if (last !== undefined) return { bytes: buffer.subarray(0, last.position + last.header.sizeBytes), batches }
     const sizeBytes = peekBatchSize(buffer, 0, wantedBytes)
-    if (sizeBytes !== null && sizeBytes <= restBytes) return readPiece(fd, path, position, sizeBytes, restBytes)
+    if (sizeBytes !== null && sizeBytes <= remainingBytes)
+      return readPiece(fd, path, position, sizeBytes, remainingBytes)
   } catch (error) {
     if (!isStratalogError(error)) throw error
     throw corruptBackupError(`${path} is corrupt at byte ${position}: ${error.message}`)
@@ -71,7 +78,7 @@ function readPiece(fd: number, path: string, position: number, wantedBytes: numb
   throw corruptBackupError(`${path} is corrupt at byte ${position}: its last batch is incomplete`)
 }
 
-const CHECKED_BYTES = 4 * 1024 * 1024
+const CHECK_PIECE_BYTES = 4 * 1024 * 1024
 
 /**
  * Compares a file with the manifest: checksums of the file and of each batch, offsets and counts. Errors:
@@ -82,7 +89,7 @@ export function checkRecordFile(path: string, file: BackupFile): void {
   let batchCount = 0
   let recordCount = 0
   let nextOffset = file.startOffset
-  for (const { bytes, batches } of readBatches(path, file.bytes, CHECKED_BYTES)) {
+  for (const { bytes, batches } of readBatches(path, file.bytes, CHECK_PIECE_BYTES)) {
     hash.update(bytes)
     for (const { position, header } of batches) {
       const { baseOffset, lastOffset, sizeBytes } = header

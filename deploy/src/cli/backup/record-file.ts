@@ -15,9 +15,9 @@ import { corruptBackupError } from './manifest-json.ts'
 import { readBatches } from './record-file-reader.ts'
 
 /** A file is closed when it reaches this size. */
-export const FILE_BYTES = 256 * 1024 * 1024
-/** Smaller files are continued by the next run. */
-export const CONTINUED_BYTES = 8 * 1024 * 1024
+export const FILE_BYTES_MAX = 256 * 1024 * 1024
+/** The next run appends to a partition's last file if that file is smaller than this. */
+export const APPENDABLE_BYTES_MAX = 8 * 1024 * 1024
 const COPY_BYTES = 1024 * 1024
 
 export class RecordFileWriter {
@@ -42,8 +42,8 @@ export class RecordFileWriter {
     })
   }
 
-  /** Errors: BACKUP_DAMAGED if the file does not match the manifest. */
-  static continuing(directory: BackupDirectory, file: BackupFile): RecordFileWriter {
+  /** Returns a writer that appends to a copy of `file`. Errors: BACKUP_DAMAGED if it does not match the manifest. */
+  static appendingTo(directory: BackupDirectory, file: BackupFile): RecordFileWriter {
     const writer = new RecordFileWriter(directory, file.path, file.startOffset)
     try {
       const path = directory.pathOf(file.path)
@@ -60,7 +60,7 @@ export class RecordFileWriter {
   }
 
   get isFull(): boolean {
-    return this.#bytes >= FILE_BYTES
+    return this.#bytes >= FILE_BYTES_MAX
   }
 
   /** @param batches consecutive batches, all within `bytes`. */

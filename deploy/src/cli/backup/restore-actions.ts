@@ -6,13 +6,13 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatRate } from '../output/quantity.ts'
-import { type Column, left, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupDirectory } from './backup-directory.ts'
-import { countState, countsText, summarize } from './backup-summary.ts'
+import { countState, countsText, summarizeProblems } from './backup-summary.ts'
 import type { BackupManifest } from './manifest.ts'
-import { restorePlan } from './restore.ts'
+import { executeRestore } from './restore.ts'
 import { type PlannedTopic, planRestore, type RestorePlan } from './restore-plan.ts'
 import type { RestoredAccess } from './restore-run.ts'
 
@@ -54,7 +54,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
       const startedMs = performance.now()
       const ofBytes = plan.topics.reduce((sum, { bytes }) => sum + bytes, 0)
       let writtenCount = 0
-      const { failures, access } = await restorePlan(client, directory, plan, {
+      const { failures, access } = await executeRestore(client, directory, plan, {
         replicationFactor: options.replicationFactor ?? null,
         isDryRun,
         parallelism: options.parallel,
@@ -73,7 +73,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
       if (options.quiet !== true && !isDryRun) printResult(plan, outcome, manifest, options)
       if (failures.length === 0) return
       const hint = failures[0]!.hint ?? 'fix the cause, and run the command again'
-      const message = summarize(failures.map((failure) => failure.message))
+      const message = summarizeProblems(failures.map((failure) => failure.message))
       const code = failures.some((failure) => failure.code === 'BACKUP_DAMAGED') ? 'BACKUP_DAMAGED' : 'INCOMPLETE'
       throw new CommandError(code, message, hint, EXIT_STATUS.unhealthy)
     })
@@ -89,7 +89,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
 
 interface Outcome {
   readonly access: RestoredAccess | null
-  /** Records that this run has written; existing topics may have had the others. */
+  /** The number of records that this run has written. It excludes those that existing topics already had. */
   readonly writtenCount: number
   readonly elapsedMs: number
 }
@@ -115,9 +115,9 @@ function printResult(
       ),
     ]
     const { userCount = 0, aclCount = 0, quotaCount = 0 } = access ?? {}
-    const others =
+    const accessCounts =
       access === null ? [] : [counted(userCount, 'user'), counted(aclCount, 'ACL'), counted(quotaCount, 'quota')]
-    return `restored ${[...parts, ...others].join(', ')} as of ${asOf} in ${(elapsedMs / 1000).toFixed(1)} s\n`
+    return `restored ${[...parts, ...accessCounts].join(', ')} as of ${asOf} in ${(elapsedMs / 1000).toFixed(1)} s\n`
   }
   printDocument({ ...planData(plan), access, asOf, writtenRecordCount: writtenCount }, text, output)
 }
@@ -143,11 +143,11 @@ function planData({ topics, groups, settings }: RestorePlan): Record<string, unk
 }
 
 const COLUMNS: readonly Column<PlannedTopic>[] = [
-  left('TOPIC', ({ name }) => name),
-  left('FROM', ({ saved }) => saved.name),
-  right('PARTITIONS', ({ partitions }) => formatCount(partitions.length)),
-  right('RECORDS', ({ recordCount }) => formatCount(recordCount)),
-  right('SIZE', ({ bytes }) => formatBytes(bytes)),
+  leftColumn('TOPIC', ({ name }) => name),
+  leftColumn('FROM', ({ saved }) => saved.name),
+  rightColumn('PARTITIONS', ({ partitions }) => formatCount(partitions.length)),
+  rightColumn('RECORDS', ({ recordCount }) => formatCount(recordCount)),
+  rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
 ]
 
 function planText({ topics, groups, settings, access }: RestorePlan): string {

@@ -25,7 +25,7 @@ import type { BackupDirectory } from './backup-directory.ts'
 import type { BackupFile } from './manifest.ts'
 import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
 import { splitOf } from './split-of.ts'
-import { withinQuota } from './within-quota.ts'
+import { retryWhileThrottled } from './within-quota.ts'
 
 const PIECE_BYTES = 1024 * 1024
 /** Maximum duration of consecutive failures. */
@@ -121,7 +121,7 @@ export class PartitionRestore {
     const { topic, partition } = this.#target
     const broker = await client.metadata.leader(topic, partition, { signal })
     const request = { ...this.#target, startOffset: this.position, endOffset, recordBatches }
-    const response = await withinQuota(
+    const response = await retryWhileThrottled(
       () => client.call(ProduceService.restoreBatches, request, { broker, signal }),
       signal,
     )
@@ -134,21 +134,26 @@ export class PartitionRestore {
     const { client, signal } = this.#context
     const [bounds] = await clusterSource(client).bounds([{ topic, partition }], { signal })
     const { visibleEnd } = bounds!
-    return await this.#isSameBefore(visibleEnd, this.#batchesAround(visibleEnd).before)
+    return await this.#lastBatchMatches(visibleEnd, this.#batchesAround(visibleEnd).before)
   }
 
-  /** Errors: TOPIC_ALREADY_EXISTS unless the log matches the backup up to the log's end. */
+  /** Sets `position` to the log's end. Errors: TOPIC_ALREADY_EXISTS unless the log matches the backup up to there. */
   async continueAt(logEndOffset: number): Promise<void> {
     const { before, after } = this.#batchesAround(logEndOffset)
-    const isWithin = after !== null && after.header.baseOffset < logEndOffset
-    if (isWithin || !(await this.#isSameBefore(logEndOffset, before))) {
-      throw this.#conflict(`has records or control batches below offset ${logEndOffset} that are not in the backup`)
+    const endsInsideBatch = after !== null && after.header.baseOffset < logEndOffset
+    if (endsInsideBatch || !(await this.#lastBatchMatches(logEndOffset, before))) {
+      throw this.#conflictError(
+        `has records or control batches below offset ${logEndOffset} that are not in the backup`,
+      )
     }
     this.position = logEndOffset
   }
 
-  /** @param before the last batch with records that the backup has before the offset; null for none. */
-  async #isSameBefore(offset: number, before: StoredBatch | null): Promise<boolean> {
+  /**
+   * Whether the log's last non-empty batch below `offset` is the same as the backup's.
+   * @param before the backup's last non-empty batch below `offset`; null for none.
+   */
+  async #lastBatchMatches(offset: number, before: StoredBatch | null): Promise<boolean> {
     const found = await this.#lastBatchFrom(before?.header.baseOffset ?? 0, offset)
     return before === null ? found === null : found !== null && isSameBatch(before.bytes, found)
   }
@@ -183,7 +188,7 @@ export class PartitionRestore {
         for (const offset of recordOffsets(piece)) {
           while (next < offset) next = saved.next().value ?? Number.POSITIVE_INFINITY
           if (next !== offset)
-            throw this.#conflict(`has a record at offset ${offset} that compaction had removed before the backup`)
+            throw this.#conflictError(`has a record at offset ${offset} that compaction had removed before the backup`)
         }
       }
     } finally {
@@ -221,7 +226,7 @@ export class PartitionRestore {
     yield* source.read(split, { fromOffset, skipCorrupt: false, prefetchBytes: PIECE_BYTES, signal })
   }
 
-  #conflict(reason: string): StratalogError {
+  #conflictError(reason: string): StratalogError {
     const { topic, partition } = this.#target
     const hint =
       'Restore the topic under another name with --rename, or delete it first if you do not need its records.'

@@ -2,7 +2,7 @@
 import { DEAD_SUFFIX, StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
-import { listed } from './backup-summary.ts'
+import { formatNames } from './backup-summary.ts'
 import {
   type BackupAccess,
   type BackupFile,
@@ -18,7 +18,7 @@ import {
 import { hasState } from './merge-manifest.ts'
 
 /**
- * With `--with-deleted`, a `retention.ms` below this is lifted, because it leaves too little time to read the records.
+ * With `--with-deleted`, a `retention.ms` below this is disabled, as it leaves too little time to read the records.
  */
 const RETENTION_MS_MIN = 24 * 3_600_000
 
@@ -71,17 +71,17 @@ export function planRestore(manifest: BackupManifest, choice: RestoreChoice): Re
   const unused = Object.keys(choice.renamed).find((name) => saved.every((topic) => topic.name !== name))
   if (unused !== undefined)
     throw usageError(`--rename names ${unused}, which is not restored`, 'name a topic that is being restored')
-  const warnings = [...warningsOf(manifest, saved), ...leftOutWarnings(manifest, saved, choice)]
-  const topics = saved.map((topic) => withRetentionLifted(plannedTopic(topic, choice), warnings))
+  const warnings = [...warningsOf(manifest, saved), ...omittedTopicWarnings(manifest, saved, choice)]
+  const topics = saved.map((topic) => withRetentionDisabled(plannedTopic(topic, choice), warnings))
   const duplicate = topics.find(({ name }, index) => topics.findIndex((other) => other.name === name) !== index)
   if (duplicate !== undefined)
     throw usageError(`two topics would have the name ${duplicate.name}`, 'restore them one by one, with --rename')
-  const isAll = choice.topics.length === 0
+  const isFullRestore = choice.topics.length === 0
   return {
     topics,
-    groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isAll) : [],
-    access: isAll && choice.withAccess ? manifest.access : null,
-    settings: isAll && choice.withSettings ? (manifest.settings ?? []) : [],
+    groups: choice.withGroups ? plannedGroups(manifest.groups, topics, isFullRestore) : [],
+    access: isFullRestore && choice.withAccess ? manifest.access : null,
+    settings: isFullRestore && choice.withSettings ? (manifest.settings ?? []) : [],
     warnings,
   }
 }
@@ -109,28 +109,36 @@ export function warningsOf({ omissions }: BackupManifest, topics: readonly Backu
 }
 
 /** Warns about omitted topics that the user may expect to be restored. */
-function leftOutWarnings({ topics }: BackupManifest, chosen: readonly BackupTopic[], choice: RestoreChoice): Warning[] {
+function omittedTopicWarnings(
+  { topics }: BackupManifest,
+  chosen: readonly BackupTopic[],
+  choice: RestoreChoice,
+): Warning[] {
   const names = new Set(chosen.map(({ name }) => name))
-  const isAll = choice.topics.length === 0
+  const isFullRestore = choice.topics.length === 0
   const isExpected = ({ name, partitions }: BackupTopic): boolean => {
-    if (isAll) return true
+    if (isFullRestore) return true
     const hasRecords = partitions.some(({ logStartOffset, endOffset }) => endOffset > logStartOffset)
     return hasRecords && name.endsWith(DEAD_SUFFIX) && names.has(name.slice(0, -DEAD_SUFFIX.length))
   }
   const leftOut = new Set(topics.filter((topic) => !names.has(topic.name) && isExpected(topic)).map(({ name }) => name))
   if (leftOut.size === 0) return []
-  const what = isAll ? 'topics that were deleted before the last run' : 'dead letters'
+  const subject = isFullRestore ? 'topics that were deleted before the last run' : 'dead letters'
   return [
     {
       code: 'TOPICS_LEFT_OUT',
-      message: `${what} are not restored: ${listed([...leftOut])}`,
+      message: `${subject} are not restored: ${formatNames([...leftOut])}`,
       hint: 'name them with --topic',
     },
   ]
 }
 
-/** @param isAll whether groups without a position in the topics are restored too. */
-function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTopic[], isAll: boolean): BackupGroup[] {
+/** @param isFullRestore whether groups without a position in the topics are restored too. */
+function plannedGroups(
+  saved: readonly BackupGroup[],
+  topics: readonly PlannedTopic[],
+  isFullRestore: boolean,
+): BackupGroup[] {
   const names = new Map(topics.map((topic) => [topic.saved.topicId, topic.name]))
   const renamed = <Each extends { readonly topicId: string }>(all: readonly Each[]): (Each & { topic: string })[] =>
     all.flatMap((each) => (names.has(each.topicId) ? [{ ...each, topic: names.get(each.topicId)! }] : []))
@@ -169,7 +177,7 @@ function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTo
     const offsets = renamed(group.offsets)
     const queues = renamed(group.queues.filter(({ topic }) => topic !== groupId))
     const controls = renamed(group.controls.filter(({ topic }) => topic !== groupId))
-    if (offsets.length + queues.length > 0 || (isAll && defaultGroupQueues.length === 0))
+    if (offsets.length + queues.length > 0 || (isFullRestore && defaultGroupQueues.length === 0))
       add({ ...group, offsets, queues, controls })
   }
   return [...groups.values()].filter(hasState)
@@ -210,27 +218,27 @@ function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreChoic
   }
 }
 
-/** Lifts retention limits that would at once delete the records that `--with-deleted` restores, and adds a warning. */
-function withRetentionLifted(topic: PlannedTopic, warnings: Warning[]): PlannedTopic {
+/** Disables retention limits that would soon delete the records that `--with-deleted` restores, and adds a warning. */
+function withRetentionDisabled(topic: PlannedTopic, warnings: Warning[]): PlannedTopic {
   const { name, saved, partitions } = topic
   const hasDeleted = partitions.some(({ partition, startOffset, endOffset }) => {
     return startOffset < Math.min(saved.partitions[partition]!.logStartOffset, endOffset)
   })
   if (!hasDeleted) return topic
   const largestBytes = Math.max(...partitions.map(({ files }) => files.reduce((sum, file) => sum + file.bytes, 0)))
-  const lifted = Object.entries({ 'retention.bytes': largestBytes, 'retention.ms': RETENTION_MS_MIN }).flatMap(
+  const disabledLimits = Object.entries({ 'retention.bytes': largestBytes, 'retention.ms': RETENTION_MS_MIN }).flatMap(
     ([key, needed]) => {
       const limit = Number(effectiveConfig(saved, key) ?? -1)
       return limit >= 0 && limit < needed ? [{ key, limit }] : []
     },
   )
-  if (lifted.length === 0) return topic
+  if (disabledLimits.length === 0) return topic
   warnings.push({
     code: 'RETENTION_LIFTED',
-    message: `${name} is restored without ${lifted.map(({ key, limit }) => `${key}=${limit}`).join(' and ')}, which would delete its records again`,
+    message: `${name} is restored without ${disabledLimits.map(({ key, limit }) => `${key}=${limit}`).join(' and ')}, which would delete its records again`,
     hint: 'set the retention that you want with `stratalog topic alter`',
   })
-  const configs = { ...saved.configs, ...Object.fromEntries(lifted.map(({ key }) => [key, '-1'])) }
+  const configs = { ...saved.configs, ...Object.fromEntries(disabledLimits.map(({ key }) => [key, '-1'])) }
   return { ...topic, saved: { ...saved, configs } }
 }
 

@@ -66,7 +66,7 @@ export function newTopicOf({ options }: RestoreRun, { name, saved }: PlannedTopi
 }
 
 /**
- * Whether the target is the very topic that was saved, with the same id. If so, the cluster's groups and jobs for the
+ * Whether the target has the same id as the topic that was saved. If so, the cluster's groups and jobs for the
  * topic are newer than those in the backup.
  */
 export function isOriginal({ targets }: RestoreRun, { name, saved }: PlannedTopic): boolean {
@@ -75,14 +75,14 @@ export function isOriginal({ targets }: RestoreRun, { name, saved }: PlannedTopi
 
 /**
  * Runs a step whose failure does not end the restore.
- * @param what such as `the state of group billing`.
+ * @param subject the restored item, for the error message, such as `the state of group billing`.
  */
-export async function restoreItem(run: RestoreRun, what: string, step: () => Promise<unknown>): Promise<void> {
+export async function restoreItem(run: RestoreRun, subject: string, step: () => Promise<unknown>): Promise<void> {
   try {
     await step()
   } catch (error) {
     if (!isCorruptBackupError(error) && (!isStratalogError(error) || error.code === 'CANCELLED')) throw error
-    addFailure(run, what, error)
+    addFailure(run, subject, error)
   }
 }
 
@@ -92,6 +92,6 @@ export function skipTopic(run: RestoreRun, name: string, error: CommandError): v
   run.skipped.add(name)
 }
 
-function addFailure(run: RestoreRun, what: string, { code, message, hint }: StratalogError | CommandError): void {
-  run.failures.push({ code, message: `${what} could not be restored: ${message}`, hint: hint ?? null })
+function addFailure(run: RestoreRun, subject: string, { code, message, hint }: StratalogError | CommandError): void {
+  run.failures.push({ code, message: `${subject} could not be restored: ${message}`, hint: hint ?? null })
 }

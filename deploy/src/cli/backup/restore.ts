@@ -27,7 +27,7 @@ const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, directory: BackupDire
 }
 
 /** Errors: topic and user errors, which abort the restore. */
-export async function restorePlan(
+export async function executeRestore(
   client: Client,
   directory: BackupDirectory,
   plan: RestorePlan,

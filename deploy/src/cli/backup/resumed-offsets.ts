@@ -13,7 +13,7 @@ import { splitOf } from './split-of.ts'
 /** Longer gaps are not examined, because they mean that retention deleted records before the group read them. */
 const GAP_OFFSETS_MAX = 1024
 
-/** Whether a reader at the offset continues at the log start without an error. Errors: those of a replay's source. */
+/** Whether a reader at the offset continues at the log start without an error. Errors: as ReplaySource.read. */
 export async function resumesAtStart(
   client: Client,
   { topic, topicId, partition, offset: startOffset }: Pick<BackupOffset, 'topic' | 'topicId' | 'partition' | 'offset'>,

@@ -7,7 +7,7 @@ import type { StoredFile } from './manifest.ts'
 export interface StateStore {
   /**
    * Stores a text durably. The file name derives from the content, so a file that a manifest names is never changed.
-   * Errors: OUTPUT_FAILED; those of `chunks`, after which nothing is stored.
+   * Errors: OUTPUT_FAILED; any error thrown by `chunks`, after which nothing is stored.
    */
   writeText(pathOf: (sha256: string) => string, chunks: Iterable<string> | AsyncIterable<string>): Promise<StoredFile>
   /** Errors: BACKUP_DAMAGED if the file is missing or its checksum differs; FILE_UNREADABLE. */

@@ -16,7 +16,7 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import type { BackupDirectory } from './backup-directory.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun } from './backup-run.ts'
 import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest, type Omission } from './manifest.ts'
-import { mergePass, pruned } from './merge-manifest.ts'
+import { mergePass, pruneManifest } from './merge-manifest.ts'
 import { saveAccess } from './parts/access.ts'
 import { saveDelayedJobs } from './parts/delayed-jobs.ts'
 import { saveGroups } from './parts/groups.ts'
@@ -56,7 +56,7 @@ const NO_PROGRESS: BackupProgress = {
   donePartitionCount: 0,
 }
 
-/** Errors: BACKUP_MISMATCH for a backup of another cluster; those of the cluster and the directory. */
+/** Errors: BACKUP_MISMATCH for a backup of another cluster; cluster and directory errors. */
 export async function takeBackup(
   client: Client,
   directory: BackupDirectory,
@@ -64,10 +64,10 @@ export async function takeBackup(
 ): Promise<BackupReport> {
   const startedAt = new Date().toISOString()
   const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal: options.signal })
-  const begun = beginManifest(directory, { clusterId, foundingId }, startedAt)
+  const initialManifest = beginManifest(directory, { clusterId, foundingId }, startedAt)
   // Saved before any other file, so that the next run recognises the directory even if this run fails.
-  directory.save(begun)
-  const run: BackupRun = { client, store: directory, options, manifest: begun, progress: NO_PROGRESS }
+  directory.save(initialManifest)
+  const run: BackupRun = { client, store: directory, options, manifest: initialManifest, progress: NO_PROGRESS }
   let pass: BackupPass
   let passCount = 0
   do {
@@ -75,7 +75,7 @@ export async function takeBackup(
     for (const save of Object.values(PARTS)) await save(run, pass, directory)
   } while (pass.needsAnotherPass && ++passCount < PASSES_MAX)
   const merged = { ...mergePass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
-  const manifest = options.prune ? pruned(merged) : merged
+  const manifest = options.prune ? pruneManifest(merged) : merged
   directory.save(manifest)
   directory.removeUnreferenced(manifest)
   return { ...run.progress, manifest, failures: pass.failures, omissions: pass.omissions }
@@ -85,12 +85,12 @@ function beginManifest(directory: BackupDirectory, cluster: ClusterIdentity, cre
   const saved = directory.openForWriting()
   // A first run that failed before it saved anything does not tie the directory to its cluster.
   if (saved === null || (saved.asOf === null && saved.topics.length === 0)) {
-    const nothing = { asOf: null, topics: [], groups: [], access: null, settings: null, omissions: [] }
-    return { format: BACKUP_FORMAT, version: BACKUP_VERSION, release: VERSION, ...cluster, createdAt, ...nothing }
+    const emptyState = { asOf: null, topics: [], groups: [], access: null, settings: null, omissions: [] }
+    return { format: BACKUP_FORMAT, version: BACKUP_VERSION, release: VERSION, ...cluster, createdAt, ...emptyState }
   }
-  const isRefounded =
+  const hasOtherFoundingId =
     saved.foundingId !== null && cluster.foundingId !== null && saved.foundingId !== cluster.foundingId
-  if (saved.clusterId === cluster.clusterId && !isRefounded) {
+  if (saved.clusterId === cluster.clusterId && !hasOtherFoundingId) {
     return { ...saved, release: VERSION, foundingId: saved.foundingId ?? cluster.foundingId }
   }
   const nameOf = ({ clusterId, foundingId }: ClusterIdentity): string =>

@@ -6,11 +6,11 @@ import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatBytes } from '../output/quantity.ts'
-import { type Column, left, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupDirectory } from './backup-directory.ts'
-import { countsText, summarize } from './backup-summary.ts'
+import { countsText, summarizeProblems } from './backup-summary.ts'
 import { type BackupVerdict, type VerifiedTopic, verifyBackupDirectory } from './verify-backup.ts'
 import {
   type DataDirectoryVerdict,
@@ -30,13 +30,13 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
   const bar = new ProgressLine(process.stderr, options.output)
   try {
     const directory = new BackupDirectory(path)
-    const isCopy = isDataDirectory(directory)
-    const problems = isCopy
-      ? await verifyCopy(directory, shutdown.signal, bar, options)
+    const isDataDirectoryCopy = isDataDirectory(directory)
+    const problems = isDataDirectoryCopy
+      ? await verifyDataDirectoryCopy(directory, shutdown.signal, bar, options)
       : await verifyFiles(directory, shutdown.signal, bar, options)
     if (problems.length === 0) return
-    const message = summarize(problems)
-    const hint = isCopy
+    const message = summarizeProblems(problems)
+    const hint = isDataDirectoryCopy
       ? 'use another copy, or make a new one'
       : 'use another copy, or move the corrupt files away and run `stratalog backup` again'
     throw new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
@@ -67,7 +67,7 @@ async function verifyFiles(
 }
 
 /** @returns the problems found. */
-async function verifyCopy(
+async function verifyDataDirectoryCopy(
   directory: BackupDirectory,
   signal: AbortSignal,
   bar: ProgressLine,
@@ -77,27 +77,27 @@ async function verifyCopy(
     if (quiet !== true) bar.show(`checked ${path}`, { path })
   })
   bar.stop()
-  printDocument(verdict, () => copyText(verdict), output)
+  printDocument(verdict, () => dataDirectoryText(verdict), output)
   return verdict.problems
 }
 
 const PARTITION_COLUMNS: readonly Column<VerifiedPartition>[] = [
-  left('PARTITION', ({ path }) => path),
-  right('END', ({ endOffset }) => endOffset),
-  right('SIZE', ({ bytes }) => formatBytes(bytes)),
-  left('STATE', ({ problems }) => (problems.length === 0 ? 'sound' : `damaged (${problems.length})`)),
+  leftColumn('PARTITION', ({ path }) => path),
+  rightColumn('END', ({ endOffset }) => endOffset),
+  rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
+  leftColumn('STATE', ({ problems }) => (problems.length === 0 ? 'sound' : `damaged (${problems.length})`)),
 ]
 
-function copyText({ partitions }: DataDirectoryVerdict): string {
+function dataDirectoryText({ partitions }: DataDirectoryVerdict): string {
   return `${renderTable(PARTITION_COLUMNS, partitions)}a copy of a broker's data directory with ${counted(partitions.length, 'partition')}\n`
 }
 
 const COLUMNS: readonly Column<VerifiedTopic>[] = [
-  left('TOPIC', ({ topic }) => topic),
-  right('PARTITIONS', ({ partitionCount }) => formatCount(partitionCount)),
-  right('RECORDS', ({ recordCount }) => formatCount(recordCount)),
-  right('SIZE', ({ bytes }) => formatBytes(bytes)),
-  left('STATE', ({ problems, missingSince }) => {
+  leftColumn('TOPIC', ({ topic }) => topic),
+  rightColumn('PARTITIONS', ({ partitionCount }) => formatCount(partitionCount)),
+  rightColumn('RECORDS', ({ recordCount }) => formatCount(recordCount)),
+  rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
+  leftColumn('STATE', ({ problems, missingSince }) => {
     if (problems.length > 0) return `damaged (${problems.length})`
     return missingSince === null ? 'sound' : `sound; gone from the cluster since ${missingSince}`
   }),

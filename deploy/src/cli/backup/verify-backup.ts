@@ -19,6 +19,7 @@ export interface VerifiedTopic {
 }
 
 export interface BackupVerdict extends StateCounts {
+  /** Whether no problem was found. */
   readonly isSound: boolean
   readonly clusterId: string
   readonly asOf: string | null
@@ -50,19 +51,19 @@ export async function verifyBackupDirectory(
     const problems: string[] = []
     for (const file of recordFiles(topic)) {
       signal.throwIfAborted()
-      await collect(problems, () => checkRecordFile(directory.pathOf(file.path), file))
+      await collectProblem(problems, () => checkRecordFile(directory.pathOf(file.path), file))
       bytes += file.bytes
       onFile(bytes, totalBytes)
-      // Signals are handled between files.
+      // Yield to the event loop, so that process signals are handled between files.
       await new Promise((resolve) => setImmediate(resolve))
     }
     const { name, topicId, missingSince, delayedJobs } = topic
-    if (delayedJobs !== null) await collect(problems, () => directory.verifyText(delayedJobs))
+    if (delayedJobs !== null) await collectProblem(problems, () => directory.verifyText(delayedJobs))
     topics.push({ topic: name, topicId, missingSince, ...totalOf(topic), problems })
   }
   const problems = topics.flatMap((topic) => topic.problems)
   const { clusterId, asOf, groups, access, settings } = manifest
-  if (access !== null) await collect(problems, () => directory.verifyText(access.users))
+  if (access !== null) await collectProblem(problems, () => directory.verifyText(access.users))
   return {
     isSound: problems.length === 0,
     clusterId,
@@ -86,7 +87,7 @@ function totalOf(topic: BackupTopic): Pick<VerifiedTopic, 'partitionCount' | 'fi
   }
 }
 
-async function collect(problems: string[], check: () => unknown): Promise<void> {
+async function collectProblem(problems: string[], check: () => unknown): Promise<void> {
   try {
     await check()
   } catch (error) {

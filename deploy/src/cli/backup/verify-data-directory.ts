@@ -15,6 +15,7 @@ export interface VerifiedPartition {
 }
 
 export interface DataDirectoryVerdict {
+  /** Whether no problem was found. */
   readonly isSound: boolean
   readonly partitions: readonly VerifiedPartition[]
   readonly problems: readonly string[]
@@ -41,9 +42,9 @@ export async function verifyDataDirectory(
     partitions.push(partition)
     onPartition(partition)
   }
-  const store = await verifyStore(directory.path)
+  const storeProblem = await verifyStore(directory.path)
   const problems = partitions.flatMap((partition) => partition.problems)
-  if (store !== null) problems.push(`the key-value store cannot be opened: ${store}`)
+  if (storeProblem !== null) problems.push(`the key-value store cannot be opened: ${storeProblem}`)
   return { isSound: problems.length === 0, partitions, problems }
 }
 

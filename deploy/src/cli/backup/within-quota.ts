@@ -1,11 +1,11 @@
 /** Retries throttled requests, so that a byte-rate quota slows a backup or a restore down instead of failing it. */
 import { delay, isStratalogError } from '@stratalog/client'
 
-/** Longest wait before a retry, because the quota may be raised in the meantime. */
+/** The longest wait before a retry. It is limited because the quota may be raised in the meantime. */
 const WAIT_MS_MAX = 10_000
 
 /** Repeats a call while the broker rejects it with THROTTLING_QUOTA_EXCEEDED. A throttled call has had no effect. */
-export async function withinQuota<Result>(
+export async function retryWhileThrottled<Result>(
   call: () => Promise<Result>,
   signal: AbortSignal | undefined,
 ): Promise<Result> {

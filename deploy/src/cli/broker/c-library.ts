@@ -12,8 +12,8 @@ export interface CFunction {
 
 /**
  * Loads the function lazily, because most brokers never need it.
- * @param isUsable called once.
- * @returns a loader that resolves to null if the function is unusable or missing, or if the package has no binary for
+ * @param isUsable tests the function once, after it was loaded.
+ * @returns a loader that resolves to null if the function is unusable or missing, or if koffi has no binary for
  * this platform.
  */
 export function cFunction(

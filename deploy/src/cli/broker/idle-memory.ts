@@ -3,21 +3,21 @@
  * glibc return free pages to the kernel.
  *
  * By default glibc only trims the end of its heap, where some small block always remains, so 150 MB stayed resident
- * after a load. V8's optimizing compiler is 6 MB of Node's binary and resident from its first use, so it is disabled
- * until there is load.
+ * after a load. V8's optimizing compiler takes up 6 MB of Node's binary and stays resident once it has been used, so it
+ * is disabled until there is load.
  *
- * This pauses the main thread for 1 to 2 ms per MiB of live heap, once per idle period: 0.1 s with 2,000 partitions,
- * and up to 0.5 s on busy CPUs.
+ * Releasing memory pauses the main thread for 1 to 2 ms per MiB of live heap, once per idle period: 0.1 s with 2,000
+ * partitions, and up to 0.5 s on busy CPUs.
  */
 import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { cFunction } from './c-library.ts'
-import { useOptimizingCompiler } from './small-start.ts'
+import { setOptimizingCompilerEnabled } from './small-start.ts'
 
 const INTERVAL_MS = 1000
-/** Event loop utilization. An idle broker has 0.005 to 0.03, depending on other load on the host. */
+/** The highest event loop utilization that counts as idle. An idle broker has 0.005 to 0.03, depending on the host. */
 const IDLE_UTILIZATION_MAX = 0.05
 /** The utilization that counts as load. Releasing memory stays below it, and any real load exceeds it. */
 const BUSY_UTILIZATION_MIN = 0.2
@@ -40,7 +40,7 @@ const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
  */
 const SMALL_HEAP_BYTES_MAX = 32 * 1024 * 1024
 /** The time to wait after a collection, because V8 frees collected buffers on another thread. */
-const FREED_AFTER_MS = 1000
+const BUFFER_RELEASE_WAIT_MS = 1000
 
 const loadTrim = cFunction('int malloc_trim(size_t pad)')
 
@@ -51,42 +51,42 @@ const loadTrim = cFunction('int malloc_trim(size_t pad)')
 export function returnMemoryWhenIdle(prepare: (pauseMsMax: number) => void): void {
   let before = performance.eventLoopUtilization()
   let idleCount = 0
-  let keptBytes = 0
+  let rssAfterLastRelease = 0
   let heapBytesMax = HEAP_BYTES_MAX
   const release = async (heapBytes: number): Promise<void> => {
     prepare(ANNOUNCED_PAUSE_MS)
     const startMs = performance.now()
     await collectGarbage({ type: 'major', flavor: heapBytes > SMALL_HEAP_BYTES_MAX ? 'regular' : 'last-resort' })
     if (performance.now() - startMs > PAUSE_MS_MAX) heapBytesMax = heapBytes / 2
-    await sleep(FREED_AFTER_MS, undefined, { ref: false })
+    await sleep(BUFFER_RELEASE_WAIT_MS, undefined, { ref: false })
     // After a load the young generation has 134 MB. V8 shrinks it only in a collection that follows little allocation.
     await collectGarbage({ type: 'minor' })
-    await sleep(FREED_AFTER_MS, undefined, { ref: false })
+    await sleep(BUFFER_RELEASE_WAIT_MS, undefined, { ref: false })
     await returnFreePages()
-    keptBytes = process.memoryUsage.rss()
+    rssAfterLastRelease = process.memoryUsage.rss()
   }
   const check = (): void => {
     const now = performance.eventLoopUtilization()
     const { utilization } = performance.eventLoopUtilization(now, before)
     before = now
     idleCount = utilization <= IDLE_UTILIZATION_MAX ? idleCount + 1 : 0
-    if (idleCount === 1) useOptimizingCompiler(false)
-    else if (utilization >= BUSY_UTILIZATION_MIN) useOptimizingCompiler(true)
+    if (idleCount === 1) setOptimizingCompilerEnabled(false)
+    else if (utilization >= BUSY_UTILIZATION_MIN) setOptimizingCompilerEnabled(true)
     if (idleCount !== IDLE_CHECK_COUNT) return
     const { rss, heapUsed } = process.memoryUsage()
-    if (rss > keptBytes + GROWTH_BYTES_MIN && heapUsed <= heapBytesMax) void release(heapUsed)
+    if (rss > rssAfterLastRelease + GROWTH_BYTES_MIN && heapUsed <= heapBytesMax) void release(heapUsed)
   }
   setInterval(check, INTERVAL_MS).unref()
 }
 
-/** Runs as a task of its own, so that no stack frame keeps garbage alive. */
+/** Collects garbage in a separate task, so that no stack frame keeps garbage alive. */
 async function collectGarbage(options: Pick<NodeJS.GCOptions, 'type' | 'flavor'>): Promise<void> {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as NonNullable<typeof globalThis.gc>
   await collect({ ...options, execution: 'async' })
 }
 
-/** Does nothing if the C library is not glibc. */
+/** Returns the C allocator's free pages to the kernel. Does nothing if the C library is not glibc. */
 async function returnFreePages(): Promise<void> {
   if (process.platform !== 'linux') return
   const trim = await loadTrim()

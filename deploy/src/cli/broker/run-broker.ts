@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Broker, type BrokerConfig, installFailStop, loadConfig, renderEffectiveConfig } from '@stratalog/broker'
 import { isStratalogError } from '@stratalog/proto'
-import { parentEnded, sendToParent } from '../cluster/broker-messages.ts'
+import { parentExited, sendToParent } from '../cluster/broker-messages.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
@@ -18,7 +18,7 @@ import { ShutdownSignal } from '../shutdown-signal.ts'
 import { dropPages } from './drop-pages.ts'
 import { tuneHeapForBroker } from './heap-tuning.ts'
 import { returnMemoryWhenIdle } from './idle-memory.ts'
-import { applyServingFlags, useOptimizingCompiler } from './small-start.ts'
+import { applyServingFlags, setOptimizingCompilerEnabled } from './small-start.ts'
 import { syncFileSystem } from './sync-file-system.ts'
 
 /** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
@@ -32,10 +32,10 @@ interface BrokerOptions {
 }
 
 /** The built web console. The path is the same in a checkout and in the published package. */
-const CONSOLE = fileURLToPath(new URL('../../../console/dist', import.meta.url))
+const CONSOLE_DIRECTORY = fileURLToPath(new URL('../../../console/dist', import.meta.url))
 
 /** Environment variables of `stratalog demo`. They are removed so that they are not read as broker settings. */
-const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as const
+const DEMO_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as const
 
 /** Printed by `--print-config`, which cannot show the dynamic settings that a broker receives from its cluster. */
 const DYNAMIC_SETTINGS_NOTE =
@@ -43,7 +43,7 @@ const DYNAMIC_SETTINGS_NOTE =
 
 /**
  * Runs until a signal. Errors: StartupError with its own exit status; BROKER_DECOMMISSIONED when the cluster removes
- * it.
+ * the broker.
  */
 export async function runBroker(options: BrokerOptions): Promise<void> {
   try {
@@ -67,11 +67,11 @@ async function serve(options: BrokerOptions): Promise<void> {
   tuneHeapForBroker()
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
     applyServingFlags()
-    useOptimizingCompiler(true)
+    setOptimizingCompilerEnabled(true)
   }
   const shutdown = new ShutdownSignal()
   const stopping = new AbortController()
-  const stopped = Promise.race([shutdown.received, parentEnded()]).then(() => stopping.abort())
+  const stopped = Promise.race([shutdown.received, parentExited()]).then(() => stopping.abort())
   const broker = await start(config, stopping.signal)
   if (broker === null) return
   installFailStop(broker.logger)
@@ -100,7 +100,7 @@ async function serve(options: BrokerOptions): Promise<void> {
 /** @returns null if the broker was stopped while waiting for the other brokers. */
 async function start(config: BrokerConfig, signal: AbortSignal): Promise<Broker | null> {
   try {
-    return await Broker.start(config, { signal, syncFileSystem, dropPages, consoleDirectory: CONSOLE })
+    return await Broker.start(config, { signal, syncFileSystem, dropPages, consoleDirectory: CONSOLE_DIRECTORY })
   } catch (error) {
     if (signal.aborted && isStratalogError(error, 'SHUTTING_DOWN')) return null
     throw error
@@ -109,7 +109,7 @@ async function start(config: BrokerConfig, signal: AbortSignal): Promise<Broker 
 
 function readConfig(options: BrokerOptions): BrokerConfig {
   const env = { ...process.env }
-  for (const name of COMMAND_VARIABLES) delete env[name]
+  for (const name of DEMO_VARIABLES) delete env[name]
   return loadConfig({
     file: options.config ?? process.env['STRATALOG_CONFIG'],
     env,

@@ -41,7 +41,7 @@ export function applyServingFlags(): void {
   setV8Flags(SERVING_FLAGS)
 }
 
-/** Code that is already optimized stays in use when the compiler is disabled. */
-export function useOptimizingCompiler(isUsed: boolean): void {
-  setV8Flags({ turbofan: isUsed })
+/** Enables or disables V8's optimizing compiler. Code that is already optimized stays in use. */
+export function setOptimizingCompilerEnabled(isEnabled: boolean): void {
+  setV8Flags({ turbofan: isEnabled })
 }

@@ -2,7 +2,10 @@
 import { constants } from 'node:os'
 import { cFunction } from './c-library.ts'
 
-/** Probes with an invalid descriptor, so that a sandbox that forbids `syncfs` is not mistaken for a failed disk. */
+/**
+ * Loads `syncfs`, and tests it with an invalid descriptor, so that a sandbox that forbids the call is not mistaken for
+ * a failed disk.
+ */
 const loadSync = cFunction(
   'int syncfs(int descriptor)',
   (sync) => sync.call(-1) === -1 && sync.errno() === constants.errno.EBADF,

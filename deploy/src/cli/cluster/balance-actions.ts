@@ -4,7 +4,7 @@ import type { AdminClient, BalanceDescription, BalancePlan, BalanceStep, BrokerB
 import { counted } from '@stratalog/proto'
 import { printDocument, printDone } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
-import { type Column, left, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { type PendingChange, waitUntilDone } from '../output/waiting.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
 
@@ -22,7 +22,7 @@ export async function balanceCluster(options: BalanceCommandOptions): Promise<vo
     if (pause) await balance.pause()
     if (resume) await balance.resume()
     if (now) await balance.start()
-    if (wait) await waitUntilDone(balanced(balance))
+    if (wait) await waitUntilDone(pendingBalance(balance))
     const description = await balance.describe({ withPlan: dryRun })
     const { plan } = description
     if (plan !== null) printDocument(description, () => renderPlan(plan, description), output)
@@ -31,8 +31,8 @@ export async function balanceCluster(options: BalanceCommandOptions): Promise<vo
   })
 }
 
-/** Waits until no balancing round is in progress. */
-function balanced(balance: AdminClient['balance']): PendingChange<BalanceDescription> {
+/** The wait condition that is met when no balancing round is in progress. */
+function pendingBalance(balance: AdminClient['balance']): PendingChange<BalanceDescription> {
   return {
     poll: async () => {
       const description = await balance.describe()
@@ -66,13 +66,13 @@ function sentenceOf({ state, obstacle, movingCount }: BalanceDescription): strin
 const UNKNOWN = '-'
 
 const BROKER_COLUMNS: readonly Column<BrokerBalance>[] = [
-  right('BROKER', ({ brokerId }) => brokerId),
-  left('RACK', ({ rack }) => rack || UNKNOWN),
-  right('REPLICAS', ({ replicaCount }) => replicaCount),
-  right('LEADS', ({ leaderCount }) => leaderCount),
-  right('SIZE', ({ logBytes }) => formatBytes(logBytes)),
-  right('WRITTEN', ({ writtenBytesPerSecond }) => `${formatBytes(writtenBytesPerSecond)}/s`),
-  right('FREE', ({ diskBytes, diskFreeBytes }) =>
+  rightColumn('BROKER', ({ brokerId }) => brokerId),
+  leftColumn('RACK', ({ rack }) => rack || UNKNOWN),
+  rightColumn('REPLICAS', ({ replicaCount }) => replicaCount),
+  rightColumn('LEADS', ({ leaderCount }) => leaderCount),
+  rightColumn('SIZE', ({ logBytes }) => formatBytes(logBytes)),
+  rightColumn('WRITTEN', ({ writtenBytesPerSecond }) => `${formatBytes(writtenBytesPerSecond)}/s`),
+  rightColumn('FREE', ({ diskBytes, diskFreeBytes }) =>
     diskBytes === null || diskFreeBytes === null
       ? UNKNOWN
       : `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`,
@@ -84,10 +84,10 @@ function renderBalance(description: BalanceDescription): string {
 }
 
 const STEP_COLUMNS: readonly Column<BalanceStep>[] = [
-  left('PARTITION', ({ topic, partition }) => `${topic}-${partition}`),
-  left('BROKERS', ({ from }) => from.join(',')),
-  left('THEN', ({ to }) => to.join(',')),
-  right('COPIES', ({ bytes }) => formatBytes(bytes)),
+  leftColumn('PARTITION', ({ topic, partition }) => `${topic}-${partition}`),
+  leftColumn('BROKERS', ({ from }) => from.join(',')),
+  leftColumn('THEN', ({ to }) => to.join(',')),
+  rightColumn('COPIES', ({ bytes }) => formatBytes(bytes)),
 ]
 
 function renderPlan({ steps, stepCount, bytes }: BalancePlan, description: BalanceDescription): string {

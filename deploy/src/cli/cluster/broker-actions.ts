@@ -2,7 +2,7 @@
 import { counted } from '@stratalog/proto'
 import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
-import { listed, waitUntilDone } from '../output/waiting.ts'
+import { formatNameList, waitUntilDone } from '../output/waiting.ts'
 import { BROKER_COLUMNS } from './broker-table.ts'
 import { partitionsOn, pendingDecommission, pendingDrain } from './broker-waits.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
@@ -28,17 +28,17 @@ export async function drainBroker(
       printDone(`broker ${brokerId} can be drained`, { drained: false, brokerId, broker }, output)
       return
     }
-    let stays: readonly string[] = []
-    if (wait) ({ broker, stays } = await waitUntilDone(pendingDrain(admin, brokerId)))
-    const left = broker?.leaderCount ?? 0
-    const handing = `it still leads ${counted(left, 'partition')} and is transferring them`
-    const rest =
-      stays.length > 0
-        ? `it leads only ${listed(stays)}, for which there is no other replica`
-        : left === 0
+    let soleReplicaPartitions: readonly string[] = []
+    if (wait) ({ broker, soleReplicaPartitions } = await waitUntilDone(pendingDrain(admin, brokerId)))
+    const leaderCount = broker?.leaderCount ?? 0
+    const transferringText = `it still leads ${counted(leaderCount, 'partition')} and is transferring them`
+    const leadershipText =
+      soleReplicaPartitions.length > 0
+        ? `it leads only ${formatNameList(soleReplicaPartitions)}, for which there is no other replica`
+        : leaderCount === 0
           ? 'it leads nothing'
-          : handing
-    printDone(`broker ${brokerId} is drained: ${rest}`, { drained: true, brokerId, broker }, output)
+          : transferringText
+    printDone(`broker ${brokerId} is drained: ${leadershipText}`, { drained: true, brokerId, broker }, output)
   })
 }
 

@@ -15,7 +15,7 @@ export function sendToParent(message: BrokerMessage): void {
 }
 
 /** Resolves when the parent process exits; never without an IPC channel. */
-export function parentEnded(): Promise<void> {
+export function parentExited(): Promise<void> {
   return new Promise((resolve) => {
     if (process.channel !== undefined) process.once('disconnect', () => resolve())
   })

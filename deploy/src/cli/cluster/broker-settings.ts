@@ -4,7 +4,7 @@ import type { BrokerConfigEntry } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
-import { type Column, left } from '../output/table.ts'
+import { type Column, leftColumn } from '../output/table.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
 
 interface ConfigureOptions extends ClusterOptions {
@@ -22,20 +22,20 @@ const SOURCES: Readonly<Record<BrokerConfigEntry['source'], string>> = {
 }
 
 const COLUMNS: readonly Column<BrokerConfigEntry>[] = [
-  left('SETTING', ({ key }) => key),
-  left('VALUE', ({ value }) => value ?? '(secret)'),
-  left(
+  leftColumn('SETTING', ({ key }) => key),
+  leftColumn('VALUE', ({ value }) => value ?? '(secret)'),
+  leftColumn(
     'SET FOR',
     ({ source, documentation }) => SOURCES[source] + (documentation.startsWith('No effect') ? ' (no effect)' : ''),
   ),
-  left('WHILE RUNNING', ({ changeable }) => (changeable ? 'can change' : 'fixed')),
+  leftColumn('WHILE RUNNING', ({ changeable }) => (changeable ? 'can change' : 'fixed')),
 ]
 
-/** @param brokerId undefined: all brokers. */
+/** @param brokerId undefined selects the cluster-wide settings. */
 export async function configureBroker(brokerId: number | undefined, options: ConfigureOptions): Promise<void> {
   const { set, unset, changed, dryRun: validateOnly, output } = options
   const id = brokerId ?? null
-  const whose = id === null ? 'all brokers' : `broker ${id}`
+  const subject = id === null ? 'all brokers' : `broker ${id}`
   if (set === undefined && unset === undefined) {
     if (validateOnly) throw usageError('nothing to check', 'specify --set name=value or --unset name')
     const entries = await withClient(options, ({ admin }) => admin.describeBrokerConfig(id))
@@ -46,10 +46,10 @@ export async function configureBroker(brokerId: number | undefined, options: Con
     return
   }
   await withClient(options, ({ admin }) => admin.alterBrokerConfig(id, { set, unset, validateOnly }))
-  const done = [
+  const changesText = [
     ...Object.entries(set ?? {}).map(([name, value]) => `${name}=${value}`),
     ...(unset ?? []).map((name) => `${name} at its startup value`),
   ].join(', ')
-  const sentence = `${whose} ${validateOnly ? 'can have' : id === null ? 'have' : 'has'} ${done}`
+  const sentence = `${subject} ${validateOnly ? 'can have' : id === null ? 'have' : 'has'} ${changesText}`
   printDone(sentence, { changed: !validateOnly, brokerId: id, set: set ?? {}, unset: unset ?? [] }, output)
 }

@@ -1,7 +1,7 @@
 /** Brokers as rows of a table. */
 import { type BrokerDescription, formatAddress } from '@stratalog/client'
 import { formatBytes } from '../output/quantity.ts'
-import { type Column, left, right } from '../output/table.ts'
+import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 
 const UNKNOWN = '-'
 
@@ -11,35 +11,35 @@ function ifUp(cell: (broker: BrokerDescription) => string | number): Column<Brok
 }
 
 export const BROKER_COLUMNS: readonly Column<BrokerDescription>[] = [
-  right('BROKER', ({ brokerId }) => brokerId),
-  left('ADDRESS', ({ address }) => (address === null ? 'unknown' : formatAddress(address))),
-  left('RACK', ({ rack }) => rack || UNKNOWN),
-  right(
+  rightColumn('BROKER', ({ brokerId }) => brokerId),
+  leftColumn('ADDRESS', ({ address }) => (address === null ? 'unknown' : formatAddress(address))),
+  leftColumn('RACK', ({ rack }) => rack || UNKNOWN),
+  rightColumn(
     'PID',
     ifUp(({ pid }) => pid),
   ),
-  left('STATE', stateOf),
-  right(
+  leftColumn('STATE', stateOf),
+  rightColumn(
     'LEADS',
     ifUp(({ leaderCount }) => leaderCount),
   ),
-  right(
+  rightColumn(
     'REPLICAS',
     ifUp(({ replicaCount }) => replicaCount),
   ),
-  right(
+  rightColumn(
     'SIZE',
     ifUp(({ logBytes }) => formatBytes(logBytes)),
   ),
-  right('FREE', ({ diskFreeBytes, diskBytes }) =>
+  rightColumn('FREE', ({ diskFreeBytes, diskBytes }) =>
     diskBytes === 0 ? UNKNOWN : `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`,
   ),
-  left(
+  leftColumn(
     'VERSION',
     ifUp(({ version }) => version),
   ),
-  right('KNOWS LEVEL', ({ featureLevelMax }) => featureLevelMax || UNKNOWN),
-  left(
+  rightColumn('KNOWS LEVEL', ({ featureLevelMax }) => featureLevelMax || UNKNOWN),
+  leftColumn(
     'STARTED',
     ifUp(({ startedAtMs }) => new Date(startedAtMs).toISOString()),
   ),

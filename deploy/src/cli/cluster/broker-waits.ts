@@ -5,9 +5,9 @@
 
 import type { AdminClient, BrokerDescription, PartitionDescription } from '@stratalog/client'
 import { counted } from '@stratalog/proto'
-import { listed, type Obstacle, type PendingChange } from '../output/waiting.ts'
+import { formatNameList, type Obstacle, type PendingChange } from '../output/waiting.ts'
 
-/** Waits until a broker that is being decommissioned has left the cluster. */
+/** The wait condition that is met when a broker that is being decommissioned has left the cluster. */
 export function pendingDecommission(admin: AdminClient, brokerId: number): PendingChange<{ readonly removed: true }> {
   return {
     poll: async () => ((await findBroker(admin, brokerId)) === null ? { removed: true } : null),
@@ -28,31 +28,32 @@ export async function partitionsOn(admin: AdminClient, brokerId: number): Promis
   )
 }
 
-export interface Handover {
+export interface DrainResult {
   /** `null` if the broker has left the cluster. */
   readonly broker: BrokerDescription | null
   /** Partitions that the broker continues to lead because it has their only replica. */
-  readonly stays: readonly string[]
+  readonly soleReplicaPartitions: readonly string[]
 }
 
-/** Waits until a drained broker leads nothing that others could lead. */
-export function pendingDrain(admin: AdminClient, brokerId: number): PendingChange<Handover> {
-  const led = async (): Promise<PartitionDescription[]> =>
+/** The wait condition that is met when a drained broker leads nothing that others could lead. */
+export function pendingDrain(admin: AdminClient, brokerId: number): PendingChange<DrainResult> {
+  const ledPartitions = async (): Promise<PartitionDescription[]> =>
     (await admin.describePartitions({ includeInternal: true })).filter(({ leaderId }) => leaderId === brokerId)
   return {
     poll: async () => {
       const broker = await findBroker(admin, brokerId)
       // A broker that is down leads nothing.
-      if (broker === null || broker.state === 'unreachable' || broker.leaderCount === 0) return { broker, stays: [] }
-      const partitions = await led()
+      if (broker === null || broker.state === 'unreachable' || broker.leaderCount === 0)
+        return { broker, soleReplicaPartitions: [] }
+      const partitions = await ledPartitions()
       // The broker handed over its last partition between the two requests.
-      if (partitions.length === 0) return { broker: { ...broker, leaderCount: 0 }, stays: [] }
+      if (partitions.length === 0) return { broker: { ...broker, leaderCount: 0 }, soleReplicaPartitions: [] }
       if (!partitions.every(({ replicas }) => replicas.length === 1)) return null
-      return { broker, stays: partitions.map(nameOf) }
+      return { broker, soleReplicaPartitions: partitions.map(nameOf) }
     },
     explain: async () => {
-      const partitions = await led()
-      const names = listed(partitions.map(nameOf))
+      const partitions = await ledPartitions()
+      const names = formatNameList(partitions.map(nameOf))
       const others = partitions.flatMap(({ replicas }) => replicas.filter((replica) => replica.brokerId !== brokerId))
       if (others.some(({ live }) => live)) {
         return { reason: `broker ${brokerId} still leads ${names}: the other replicas are behind`, hint: null }
@@ -68,32 +69,34 @@ async function findBroker(admin: AdminClient, brokerId: number): Promise<BrokerD
   return brokers.find((each) => each.brokerId === brokerId) ?? null
 }
 
-function decommissionObstacle(brokerId: number, left: readonly PartitionDescription[]): Obstacle {
-  const only = left.filter(({ leaderId, replicas }) => leaderId === null && replicas.length === 1)
-  if (only.length > 0) {
+function decommissionObstacle(brokerId: number, remainingPartitions: readonly PartitionDescription[]): Obstacle {
+  const leaderlessSoleReplicas = remainingPartitions.filter(
+    ({ leaderId, replicas }) => leaderId === null && replicas.length === 1,
+  )
+  if (leaderlessSoleReplicas.length > 0) {
     return {
-      reason: `broker ${brokerId} cannot be reached and has the only replica of ${listed(only.map(nameOf))}`,
+      reason: `broker ${brokerId} cannot be reached and has the only replica of ${formatNameList(leaderlessSoleReplicas.map(nameOf))}`,
       hint: `start broker ${brokerId} again, or delete the affected topics; the decommission then continues; --cancel keeps the broker`,
     }
   }
-  const stopped = left.filter(({ leaderId }) => leaderId === null)
-  if (stopped.length > 0) {
-    const absent = stopped.flatMap(({ replicas }) => replicas.filter(({ live }) => !live))
+  const leaderless = remainingPartitions.filter(({ leaderId }) => leaderId === null)
+  if (leaderless.length > 0) {
+    const absent = leaderless.flatMap(({ replicas }) => replicas.filter(({ live }) => !live))
     return {
-      reason: `no majority of the replicas of ${listed(stopped.map(nameOf))} is up`,
+      reason: `no majority of the replicas of ${formatNameList(leaderless.map(nameOf))} is up`,
       hint: `start brokers ${idsOf(absent)}; the decommission then continues`,
     }
   }
-  const unplaced = left.filter(({ targetReplicas }) => targetReplicas.length === 0)
-  if (left.length > 0 && unplaced.length === left.length) {
+  const withoutTarget = remainingPartitions.filter(({ targetReplicas }) => targetReplicas.length === 0)
+  if (remainingPartitions.length > 0 && withoutTarget.length === remainingPartitions.length) {
     return {
-      reason: `no other broker is free to take ${listed(left.map(nameOf))} from broker ${brokerId}`,
+      reason: `no other broker is free to take ${formatNameList(remainingPartitions.map(nameOf))} from broker ${brokerId}`,
       hint: 'start another broker, or undrain one; the decommission then continues',
     }
   }
-  if (left.length === 0) return { reason: `the controllers are removing broker ${brokerId}`, hint: null }
+  if (remainingPartitions.length === 0) return { reason: `the controllers are removing broker ${brokerId}`, hint: null }
   return {
-    reason: `${counted(left.length, 'partition')} to be moved off broker ${brokerId}: ${listed(left.map(nameOf))}`,
+    reason: `${counted(remainingPartitions.length, 'partition')} to be moved off broker ${brokerId}: ${formatNameList(remainingPartitions.map(nameOf))}`,
     hint: null,
   }
 }

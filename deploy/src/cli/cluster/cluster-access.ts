@@ -27,15 +27,15 @@ export interface AccessOptions {
 
 type Variables = Readonly<Record<string, string | undefined>>
 
-const TLS = ['STRATALOG_TLS_CA', 'STRATALOG_TLS_CERT', 'STRATALOG_TLS_KEY', 'STRATALOG_TLS_SERVER_NAME']
-const LOGIN = [
+const TLS_VARIABLES = ['STRATALOG_TLS_CA', 'STRATALOG_TLS_CERT', 'STRATALOG_TLS_KEY', 'STRATALOG_TLS_SERVER_NAME']
+const CREDENTIAL_VARIABLES = [
   'STRATALOG_USER',
   'STRATALOG_PASSWORD',
   'STRATALOG_PASSWORD_FILE',
   'STRATALOG_TOKEN',
   'STRATALOG_TOKEN_FILE',
 ]
-const FILES = [...TLS.slice(0, 3), 'STRATALOG_PASSWORD_FILE', 'STRATALOG_TOKEN_FILE']
+const PATH_VARIABLES = [...TLS_VARIABLES.slice(0, 3), 'STRATALOG_PASSWORD_FILE', 'STRATALOG_TOKEN_FILE']
 
 /** Errors: `FILE_NOT_FOUND`, `USAGE`, INVALID_CONFIG. */
 export function findAccess(options: AccessOptions, environment: Variables): ClusterAccess {
@@ -47,10 +47,11 @@ export function findAccess(options: AccessOptions, environment: Variables): Clus
     environment,
     ...(defaultProfile ? [readProfile(defaultProfile, profiles)] : []),
   ]
-  const isNamed = options.profile !== undefined || defaultProfile || sources.some((each) => each['STRATALOG_BOOTSTRAP'])
-  const inUse = isNamed ? null : profiles.inUse
+  const isClusterSpecified =
+    options.profile !== undefined || defaultProfile || sources.some((each) => each['STRATALOG_BOOTSTRAP'])
+  const activeProfile = isClusterSpecified ? null : profiles.inUse
   // The default profile's credentials must not be sent to a different cluster.
-  if (inUse !== null) sources.push(readProfile(profiles.pathOf(inUse), profiles))
+  if (activeProfile !== null) sources.push(readProfile(profiles.pathOf(activeProfile), profiles))
   return accessFromEnvironment(mergeSources(sources))
 }
 
@@ -63,7 +64,7 @@ export function variablesOf(options: AccessOptions): Variables {
 
 /** Takes each group of variables from the first source that sets it. */
 function mergeSources(sources: readonly Variables[]): Variables {
-  const groups = [['STRATALOG_BOOTSTRAP'], TLS, LOGIN]
+  const groups = [['STRATALOG_BOOTSTRAP'], TLS_VARIABLES, CREDENTIAL_VARIABLES]
   const found = groups.flatMap((names) => {
     const source = sources.find((each) => names.some((name) => each[name])) ?? {}
     return names.map((name) => [name, source[name]] as const)
@@ -103,7 +104,7 @@ function readProfile(given: string, profiles: ProfileStore): Variables {
 }
 
 function withAbsolutePaths(variables: Variables, directory: string): Variables {
-  const paths = FILES.flatMap((name) => {
+  const paths = PATH_VARIABLES.flatMap((name) => {
     const value = variables[name]
     return !value || value === 'system' || value.includes('-----BEGIN') ? [] : [[name, resolve(directory, value)]]
   })

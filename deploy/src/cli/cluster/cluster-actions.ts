@@ -44,7 +44,7 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
   if (isUnhealthy) {
     if (options.output !== 'table') printDone('', summary, options.output)
     else if (causes.length > 0) writeOutput(`${renderProblems(causes, Date.now())}\n`)
-    throw unhealthy(cluster, unreachable)
+    throw unhealthyError(cluster, unreachable)
   }
   const notRunning = brokers.filter(({ state }) => state !== 'running')
   const remarks = [
@@ -58,12 +58,13 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
   if (options.output === 'table' && causes.length > 0) writeOutput(`\n${renderProblems(causes, Date.now())}`)
 }
 
-function unhealthy(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
+function unhealthyError(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
   const { causes, problems, untoldProblemCount, partitions } = cluster
-  const ofCluster = causes.filter((each) => !isConsumerProblem(each)).map(({ title }) => title)
+  const clusterProblemTitles = causes.filter((each) => !isConsumerProblem(each)).map(({ title }) => title)
   const symptoms = problems.length > 0 ? problems : unreachable.map((id) => `broker ${id} cannot be reached`)
   // Brokers of release 0.1.0 do not report causes.
-  const text = ofCluster.length > 0 ? problemText(ofCluster, 0) : problemText(symptoms, untoldProblemCount)
+  const text =
+    clusterProblemTitles.length > 0 ? problemText(clusterProblemTitles, 0) : problemText(symptoms, untoldProblemCount)
   return new CommandError(
     'UNHEALTHY',
     `${text} (partitions: ${partitionText(partitions)})`,
@@ -135,9 +136,9 @@ function healthText({ causes, problems, untoldProblemCount }: ClusterDescription
 
 function levelText({ featureLevel, brokers, version }: ClusterDescription): string {
   if (featureLevel === 0) return `not supported by the responding broker (release ${version})`
-  const known = Math.min(...brokers.map(({ featureLevelMax }) => featureLevelMax))
-  return known > featureLevel
-    ? `${featureLevel}; every broker supports ${known}: see \`stratalog cluster upgrade\``
+  const supportedByAll = Math.min(...brokers.map(({ featureLevelMax }) => featureLevelMax))
+  return supportedByAll > featureLevel
+    ? `${featureLevel}; every broker supports ${supportedByAll}: see \`stratalog cluster upgrade\``
     : String(featureLevel)
 }
 

@@ -23,13 +23,18 @@ export interface DevClusterOptions {
   readonly nodeFlags?: (brokerId: number) => readonly string[]
 }
 
-/** A broker has exited by itself, was restarted after that, or was decommissioned and is not restarted. */
+/**
+ * An event of a supervised broker:
+ * - `ended`: the broker has exited by itself, and `how` gives its exit status or signal;
+ * - `decommissioned`: it has left the cluster, and is not restarted;
+ * - `back`: it has been restarted.
+ */
 export type BrokerEvent =
   | { readonly kind: 'ended'; readonly brokerId: number; readonly how: string }
   | { readonly kind: 'decommissioned'; readonly brokerId: number }
   | { readonly kind: 'back'; readonly brokerId: number; readonly address: string; readonly pid: number }
 
-/** A broker that exits within this time of starting, EARLY_EXITS_MAX times in a row, is no longer restarted. */
+/** An exit within this time of the start is early. After EARLY_EXITS_MAX in a row, the broker is not restarted. */
 const EARLY_EXIT_MS = 10_000
 const EARLY_EXITS_MAX = 3
 const RESTART_DELAY_MS = 1000

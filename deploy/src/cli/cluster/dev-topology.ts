@@ -9,7 +9,7 @@ export interface DevBroker {
   readonly brokerId: number
   /** Client port; 0 picks a free port. */
   readonly port: number
-  /** The settings of docs/config.md that make it part of the cluster. */
+  /** The settings of docs/config.md that make this broker part of the cluster. */
   readonly settings: Readonly<Record<string, string>>
 }
 

@@ -21,12 +21,16 @@ export async function runDev(options: DevOptions): Promise<void> {
     dataDir: options.data,
     basePort: options.port,
   })
-  announce(cluster, options)
-  await waitForEnd(cluster, shutdown, options.output)
+  printReady(cluster, options)
+  await superviseUntilShutdown(cluster, shutdown, options.output)
 }
 
 /** Restarts exited brokers until a signal arrives. Errors: `BROKER_EXITED` if a broker exits repeatedly. */
-export async function waitForEnd(cluster: DevCluster, shutdown: ShutdownSignal, output: OutputFormat): Promise<void> {
+export async function superviseUntilShutdown(
+  cluster: DevCluster,
+  shutdown: ShutdownSignal,
+  output: OutputFormat,
+): Promise<void> {
   const supervised = cluster.supervise((event) => {
     // The signal that stops this process may have stopped the brokers as well.
     if (!shutdown.signal.aborted) writeOutput(`${output === 'table' ? sentenceOf(event) : jsonOf(event)}\n`)
@@ -44,7 +48,7 @@ function jsonOf({ kind, ...details }: BrokerEvent): string {
   return JSON.stringify({ event: `broker-${kind}`, ...details })
 }
 
-function announce(cluster: DevCluster, options: DevOptions): void {
+function printReady(cluster: DevCluster, options: DevOptions): void {
   if (options.output !== 'table') {
     const brokers = cluster.brokers.map(({ brokerId, address, pid, dataDir, logPath }) => ({
       brokerId,

@@ -18,7 +18,7 @@ const runBroker = actionsOf(async () => {
   applyStartupFlags()
   return await import('../broker/run-broker.ts')
 })('runBroker')
-const brokerId = integerArgument(0, BROKER_ID_MAX)
+const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
 export function brokerCommand(): Command {
   const broker = withOutputOption(
@@ -26,7 +26,7 @@ export function brokerCommand(): Command {
   )
     .option('--data <dir>', 'data directory (setting data.dir)')
     .option('--listen <host:port>', 'address to listen on; port 0 picks a free port (setting listen)')
-    .addOption(new Option('--port <port>').hideHelp().argParser(refusePort))
+    .addOption(new Option('--port <port>').hideHelp().argParser(rejectPortOption))
     .option('--config <file>', 'TOML configuration file (or STRATALOG_CONFIG)')
     .option('--set <name=value>', 'any other setting in docs/config.md (repeatable)', pairArgument)
     .option('--print-config', 'print every setting with its source and exit')
@@ -35,25 +35,25 @@ export function brokerCommand(): Command {
   withClusterOptions(
     broker.command('drain').description("enter maintenance: transfer the broker's leaderships to others"),
   )
-    .argument('<id>', 'broker id', brokerId)
+    .argument('<id>', 'broker id', brokerIdArgument)
     .option('--dry-run', 'check only')
     .option('--force', 'drain even if a partition would lose its quorum')
     .option('--wait', 'wait until the broker leads no partitions')
     .action(run('drainBroker'))
   withClusterOptions(broker.command('undrain').description('leave maintenance'))
-    .argument('<id>', 'broker id', brokerId)
+    .argument('<id>', 'broker id', brokerIdArgument)
     .action(run('undrainBroker'))
   withClusterOptions(
     broker.command('decommission').description('move all replicas off a broker and remove it permanently'),
   )
-    .argument('<id>', 'broker id', brokerId)
+    .argument('<id>', 'broker id', brokerIdArgument)
     .option('--cancel', 'cancel the decommission')
     .option('--dry-run', 'check only')
     .option('--wait', 'wait until the broker has left the cluster')
     .option('--yes', 'do not ask for confirmation')
     .action(run('decommissionBroker'))
   withClusterOptions(broker.command('config').description("show a broker's settings, or change them at runtime"))
-    .argument('[id]', 'broker id; omit it for the cluster-wide settings', brokerId)
+    .argument('[id]', 'broker id; omit it for the cluster-wide settings', brokerIdArgument)
     .option('--set <name=value>', 'set a dynamic setting (repeatable)', pairArgument)
     .option('--unset <name>', 'revert a setting to its startup value (repeatable)', listArgument)
     .option('--changed', 'show only settings that differ from their defaults')
@@ -62,6 +62,6 @@ export function brokerCommand(): Command {
   return broker
 }
 
-function refusePort(port: string): never {
+function rejectPortOption(port: string): never {
   throw new InvalidArgumentError(`The address must include a port: --listen 127.0.0.1:${port}`)
 }

@@ -4,8 +4,8 @@ import { actionsOf, integerArgument, withClusterOptions } from './shared-options
 
 const BROKER_ID_MAX = 65_535
 const run = actionsOf(() => import('../partition/partition-actions.ts'))
-const partitionNumber = integerArgument(0, 2 ** 31 - 1)
-const brokerId = integerArgument(0, BROKER_ID_MAX)
+const partitionArgument = integerArgument(0, 2 ** 31 - 1)
+const brokerIdArgument = integerArgument(0, BROKER_ID_MAX)
 
 export function partitionCommand(): Command {
   const partition = new Command('partition').description('show partitions and their replicas, and move them')
@@ -19,29 +19,29 @@ export function partitionCommand(): Command {
     partition.command('status').description('show the role, end offset, lag and move progress of each replica'),
   )
     .argument('<topic>')
-    .argument('[partition]', 'partition number (default: all)', partitionNumber)
+    .argument('[partition]', 'partition number (default: all)', partitionArgument)
     .action(run('showPartitions'))
   withClusterOptions(partition.command('move').description('move a partition to other brokers while it stays online'))
     .argument('<topic>')
-    .argument('<partition>', 'partition number', partitionNumber)
+    .argument('<partition>', 'partition number', partitionArgument)
     .requiredOption('--to <ids>', 'target broker ids, preferred leader first, such as 2,3,4', brokerListArgument)
     .option('--dry-run', 'check only')
     .option('--wait', 'wait until the move is complete')
     .action(run('movePartition'))
   withClusterOptions(partition.command('move-cancel').description('cancel a move and keep the original replicas'))
     .argument('<topic>')
-    .argument('<partition>', 'partition number', partitionNumber)
+    .argument('<partition>', 'partition number', partitionArgument)
     .action(run('cancelMove'))
   withClusterOptions(partition.command('transfer-leader').description('transfer leadership to another replica'))
     .argument('<topic>')
-    .argument('<partition>', 'partition number', partitionNumber)
-    .option('--to <id>', 'new leader (default: the preferred replica, or any eligible one)', brokerId)
+    .argument('<partition>', 'partition number', partitionArgument)
+    .option('--to <id>', 'new leader (default: the preferred replica, or any eligible one)', brokerIdArgument)
     .action(run('transferLeader'))
   return partition
 }
 
 function brokerListArgument(text: string): number[] {
-  const ids = text.split(',').map((id) => brokerId(id.trim()))
+  const ids = text.split(',').map((id) => brokerIdArgument(id.trim()))
   if (new Set(ids).size !== ids.length) throw new InvalidArgumentError('Broker ids must be unique.')
   return ids
 }

@@ -21,7 +21,7 @@ if its key and all given headers do. In a key pattern, words are separated by do
 
 Waiting jobs that no longer match are skipped permanently. If the group has waiting jobs, such a change needs confirmation.
 `
-const ID_TEXT = 'PARTITION@OFFSET, or the id with which it was put'
+const JOB_ID_HELP = 'PARTITION@OFFSET, or the id with which it was put'
 const COUNT_MAX = 1_000_000
 const UINT32_MAX = 2 ** 32 - 1
 /** 24 days, just below the longest delay that `setTimeout` supports. */
@@ -44,17 +44,17 @@ export function queueCommand(): Command {
   return queue
 }
 
-function onQueue(queue: Command, name: string, description: string): Command {
+function queueSubcommand(queue: Command, name: string, description: string): Command {
   return withClusterOptions(queue.command(name).description(description)).argument('<name>')
 }
 
-function onGroup(queue: Command, name: string, description: string): Command {
+function groupSubcommand(queue: Command, name: string, description: string): Command {
   const groupText = "the group of workers (default: the queue's name); each group receives all jobs"
-  return onQueue(queue, name, description).option('--group <name>', groupText)
+  return queueSubcommand(queue, name, description).option('--group <name>', groupText)
 }
 
 function addPut(queue: Command): void {
-  const command = onQueue(queue, 'put', 'put jobs, and create the queue if it does not exist')
+  const command = queueSubcommand(queue, 'put', 'put jobs, and create the queue if it does not exist')
     .argument('[jobs...]', 'job values (default: one job per line of input)')
     .addOption(new Option('--key <key>', 'the key of every job').conflicts(['keySeparator', 'keyField']))
     .addOption(new Option('--priority <priority>', 'the priority of every job').choices(['high', 'normal', 'low']))
@@ -71,11 +71,11 @@ function addPut(queue: Command): void {
 }
 
 function addWorkers(queue: Command): void {
-  onGroup(queue, 'take', 'print jobs and acknowledge them')
+  groupSubcommand(queue, 'take', 'print jobs and acknowledge them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 1)
     .option('--wait <duration>', 'how long to wait for a job, such as 500ms, 90s or 15m', durationArgument, 0)
     .action(jobs('takeJobs'))
-  onGroup(queue, 'run', 'run a program for each job, until Ctrl-C')
+  groupSubcommand(queue, 'run', 'run a program for each job, until Ctrl-C')
     .argument('<program...>', 'the program and its arguments, after --')
     .option('--concurrency <count>', 'number of programs to run concurrently', integerArgument(1, 10_000), 1)
     .option('--exclusive', 'receive jobs only while no other worker with this option does')
@@ -93,49 +93,51 @@ function addInspection(queue: Command): void {
   withClusterOptions(queue.command('list').description('list queues with the job counts of their groups')).action(
     show('showQueues'),
   )
-  onGroup(queue, 'stats', 'show job counts, and the pause, rate limit and bindings').action(show('showStats'))
-  onGroup(queue, 'peek', 'show the next jobs without taking them')
+  groupSubcommand(queue, 'stats', 'show job counts, and the pause, rate limit and bindings').action(show('showStats'))
+  groupSubcommand(queue, 'peek', 'show the next jobs without taking them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 10)
     .action(inspect('peekJobs'))
   const stateText = 'filter by state; delayed: awaiting a retry, or put with a delay (default: all but dead letters)'
-  onGroup(queue, 'jobs', 'list unfinished jobs or dead letters')
+  groupSubcommand(queue, 'jobs', 'list unfinished jobs or dead letters')
     .addOption(new Option('--state <state>', stateText).choices(['ready', 'taken', 'delayed', 'dead']))
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, COUNT_MAX), 100)
     .action(inspect('showJobs'))
-  onQueue(queue, 'schedules', 'list schedules with their next run and owner')
+  queueSubcommand(queue, 'schedules', 'list schedules with their next run and owner')
     .option('--count <count>', 'the maximum number of schedules', integerArgument(1, COUNT_MAX), 100)
     .action(inspect('showSchedules'))
-  onGroup(queue, 'get', 'show one job, schedule or dead letter')
-    .argument('<id>', ID_TEXT)
+  groupSubcommand(queue, 'get', 'show one job, schedule or dead letter')
+    .argument('<id>', JOB_ID_HELP)
     .addOption(deadOption())
     .option('--value', 'print only its value, byte for byte')
     .action(inspect('showJob'))
 }
 
 function addJobChanges(queue: Command): void {
-  onGroup(queue, 'remove', 'remove jobs or dead letters, or cancel delayed jobs and schedules')
-    .argument('<ids...>', ID_TEXT)
+  groupSubcommand(queue, 'remove', 'remove jobs or dead letters, or cancel delayed jobs and schedules')
+    .argument('<ids...>', JOB_ID_HELP)
     .addOption(deadOption())
     .action(jobs('removeJobs'))
-  onGroup(queue, 'purge', 'remove all jobs that are in the queue now')
+  groupSubcommand(queue, 'purge', 'remove all jobs that are in the queue now')
     .option('--yes', 'do not ask for confirmation')
     .action(jobs('purgeQueue'))
-  onQueue(queue, 'retry-dead', 'redrive dead letters to the group in which they failed')
+  queueSubcommand(queue, 'retry-dead', 'redrive dead letters to the group in which they failed')
     .alias('redrive')
     .argument('[ids...]', 'as `queue jobs --state dead` prints them (default: all)')
     .action(jobs('retryDead'))
 }
 
 function addControls(queue: Command): void {
-  onGroup(queue, 'pause', 'stop delivering jobs to a group; jobs can still be put').action(control('pauseQueue'))
-  onGroup(queue, 'resume', 'deliver jobs to a paused group again').action(control('resumeQueue'))
-  onGroup(queue, 'rate-limit', 'limit the deliveries to all workers of a group')
+  groupSubcommand(queue, 'pause', 'stop delivering jobs to a group; jobs can still be put').action(
+    control('pauseQueue'),
+  )
+  groupSubcommand(queue, 'resume', 'deliver jobs to a paused group again').action(control('resumeQueue'))
+  groupSubcommand(queue, 'rate-limit', 'limit the deliveries to all workers of a group')
     .argument('<limit>', 'COUNT/DURATION, such as 10/s or 100/5m; `none` removes the limit', rateLimitArgument)
     .action(control('setRateLimit'))
-  withBindingOptions(onGroup(queue, 'bind', 'add a binding, so that a group receives only matching jobs'))
+  withBindingOptions(groupSubcommand(queue, 'bind', 'add a binding, so that a group receives only matching jobs'))
     .addHelpText('after', BIND_HELP)
     .action(control('addBinding'))
-  withBindingOptions(onGroup(queue, 'unbind', 'remove a binding'))
+  withBindingOptions(groupSubcommand(queue, 'unbind', 'remove a binding'))
     .addOption(new Option('--all', 'remove all bindings').conflicts(['key', 'header']))
     .addHelpText('after', BIND_HELP)
     .action(control('removeBinding'))

@@ -6,7 +6,7 @@ const BROKER_ID_MAX = 65_535
 const run = actionsOf(() => import('../security/revoke-actions.ts'))
 
 export function addRevocationCommands(security: Command): void {
-  withSelection(
+  withCertificateOptions(
     security
       .command('revoke')
       .description('revoke client or broker certificates on all brokers, including open connections'),
@@ -15,7 +15,7 @@ export function addRevocationCommands(security: Command): void {
     .option('--dry-run', 'only check that the revocation would be accepted')
     .option('--yes', 'do not ask for confirmation')
     .action(run('revokeCertificates'))
-  withSelection(security.command('unrevoke').description('undo a revocation'))
+  withCertificateOptions(security.command('unrevoke').description('undo a revocation'))
     .argument('[id...]', 'as shown by `security revocations`')
     .option('--dir <directory>', 'accepted as for `security revoke`; the directory is not read')
     .option('--dry-run', 'only show which revocations would be removed')
@@ -26,7 +26,7 @@ export function addRevocationCommands(security: Command): void {
   )
 }
 
-function withSelection(command: Command): Command {
+function withCertificateOptions(command: Command): Command {
   return withClusterOptions(command)
     .option('--cert <file>', 'this certificate and all with the same key (repeatable)', listArgument)
     .option('--serial <hex>', 'the certificate with this serial number (repeatable)', listArgument)

@@ -29,7 +29,7 @@ export function withClusterOptions(command: Command): Command {
   )
 }
 
-/** There is no password option, because every user on the host can read a process's arguments. */
+/** Adds the TLS and authentication options. None takes a password, as any local user can read process arguments. */
 function withSecurityOptions(command: Command): Command {
   const options: readonly (readonly [string, string])[] = [
     ['--profile <file>', 'profile name, or a connection file as written by `security init` (or STRATALOG_PROFILE)'],

@@ -12,20 +12,20 @@ export type NameKind = 'topics' | 'groups' | 'queues' | 'profiles'
 export type GivenOptions = Readonly<Record<string, string>>
 
 /** A special candidate that makes the shell complete file names. */
-export const FILES = ':files'
+export const COMPLETE_FILES = ':files'
 
 /**
  * Matches the candidates that are safe to offer. A group id can be any text, including shell metacharacters.
  */
 const SHELL_SAFE = /^[\w.:@%+,/=-]+$/
 
-interface Position {
+interface ParseState {
   readonly command: Command
   /** Options and arguments so far. */
   readonly options: GivenOptions
   readonly argumentCount: number
   /** The option whose value comes next, or null. */
-  readonly pending: Option | null
+  readonly pendingOption: Option | null
 }
 
 /** @param words the command line after the program name; the last word is being typed and may be empty. */
@@ -35,7 +35,7 @@ export async function completeWords(
   namesOf: (kind: NameKind, options: GivenOptions) => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   const typed = words.at(-1) ?? ''
-  const { command, options, argumentCount, pending } = positionAfter(program, words.slice(0, -1))
+  const { command, options, argumentCount, pendingOption } = parseStateAfter(program, words.slice(0, -1))
   const matching = (candidates: readonly string[]): string[] =>
     candidates.filter((each) => each.startsWith(typed) && SHELL_SAFE.test(each))
   const valuesOf = async (
@@ -44,11 +44,11 @@ export async function completeWords(
   ): Promise<string[]> => {
     if (choices !== undefined) return matching(choices)
     if (kind === null) return []
-    return kind === 'files' ? [FILES] : matching(await namesOf(kind, options))
+    return kind === 'files' ? [COMPLETE_FILES] : matching(await namesOf(kind, options))
   }
-  if (pending !== null) {
-    const found = await valuesOf(pending.argChoices, kindOfOption(pending))
-    return found.length === 0 && pending.long === '--profile' ? [FILES] : found
+  if (pendingOption !== null) {
+    const found = await valuesOf(pendingOption.argChoices, kindOfOption(pendingOption))
+    return found.length === 0 && pendingOption.long === '--profile' ? [COMPLETE_FILES] : found
   }
   if (typed.startsWith('-')) {
     return matching(command.options.flatMap((option) => (option.hidden || !option.long ? [] : [option.long])))
@@ -59,7 +59,7 @@ export async function completeWords(
   return [...matching(subcommands.map((each) => each.name())), ...values]
 }
 
-function positionAfter(program: Command, words: readonly string[]): Position {
+function parseStateAfter(program: Command, words: readonly string[]): ParseState {
   let command = program
   let argumentCount = 0
   let pending: Option | null = null
@@ -79,7 +79,7 @@ function positionAfter(program: Command, words: readonly string[]): Position {
       else command = next
     }
   }
-  return { command, options, argumentCount, pending }
+  return { command, options, argumentCount, pendingOption: pending }
 }
 
 /** Reads a private field, because Commander has no public API that tells whether a command is hidden. */

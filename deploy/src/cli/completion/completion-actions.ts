@@ -6,7 +6,7 @@ import { ProfileStore } from '../profile/profile-store.ts'
 import { completeWords, type GivenOptions, type NameKind } from './complete-words.ts'
 import { SHELL_SCRIPTS, type Shell } from './shell-scripts.ts'
 
-/** Completion must stay responsive. */
+/** The timeout for fetching names from the cluster. It is short, so that completion stays responsive. */
 const NAMES_TIMEOUT_MS = 1500
 
 export function printScript(shell: Shell): void {

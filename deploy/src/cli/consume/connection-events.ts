@@ -8,15 +8,15 @@ export function printConnectionEvents(
   log: (line: string) => void,
   onStalled: (error: StratalogError) => void,
 ): void {
-  const lost = new Set<string>()
+  const disconnectedBrokers = new Set<string>()
   subscription.on('disconnected', ({ broker, error }) => {
-    if (lost.has(broker)) return
-    lost.add(broker)
+    if (disconnectedBrokers.has(broker)) return
+    disconnectedBrokers.add(broker)
     log(`lost ${broker}${error === null ? '' : `: ${error.message}`}; trying again\n`)
   })
   subscription.on('connected', ({ broker }) => {
-    const isBack = lost.delete(broker)
-    if (isBack || lost.size > 0) log(`reading from ${broker}${isBack ? ' again' : ''}\n`)
+    const isBack = disconnectedBrokers.delete(broker)
+    if (isBack || disconnectedBrokers.size > 0) log(`reading from ${broker}${isBack ? ' again' : ''}\n`)
   })
   subscription.on('stalled', ({ error }) => onStalled(error))
 }

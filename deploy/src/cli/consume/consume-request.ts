@@ -58,10 +58,10 @@ export function planConsume(
   }
   const noTopic = topics.length === 0 && topicPattern === undefined
   rejectIf(noTopic, 'no topic given', 'specify topics or --pattern REGEXP')
-  const shared = '--partition cannot be used with --group: the group assigns the partitions'
-  rejectIf(partition !== undefined, shared, 'omit one of them')
-  const endless = '--until cannot be used with --group'
-  rejectIf(until !== undefined, endless, 'omit --until; use --count to limit the number of records')
+  const partitionConflictMessage = '--partition cannot be used with --group: the group assigns the partitions'
+  rejectIf(partition !== undefined, partitionConflictMessage, 'omit one of them')
+  const untilConflictMessage = '--until cannot be used with --group'
+  rejectIf(until !== undefined, untilConflictMessage, 'omit --until; use --count to limit the number of records')
   return { kind: 'group', group, topics, topicPattern, instanceId, from: groupStart(options.from, group) }
 }
 
@@ -70,8 +70,8 @@ function groupStart(text: string, group: string): GroupStart {
   const position = parseRecordPosition('--from', text)
   if (position.kind === 'timestamp') return { timestamp: position.timestampMs }
   if (position.kind !== 'offset') return position.kind
-  const move = `reset the group's offsets instead: stratalog group seek ${shellWord(group)} --to ${position.offset}`
-  throw usageError('--from with an offset cannot be used with --group: the group has its own offsets', move)
+  const seekHint = `reset the group's offsets instead: stratalog group seek ${shellWord(group)} --to ${position.offset}`
+  throw usageError('--from with an offset cannot be used with --group: the group has its own offsets', seekHint)
 }
 
 function rejectIf(isWrong: boolean, message: string, hint: string): void {

@@ -13,12 +13,12 @@ import { formatDuration } from '../output/quantity.ts'
 import { ownersOfUnread, type UnreadOwner } from './unread-owners.ts'
 
 const INTERVAL_MS = 100
-/** Poll interval while waiting for a silent member's session to expire, which takes seconds. */
+/** The poll interval while waiting for a silent member's session to expire, which takes seconds. */
 const WAITING_INTERVAL_MS = 500
 /** The time without a heartbeat after which a member is reported as silent. Members send one every few seconds. */
 const SILENCE_MS = 4_000
 
-export class GroupEnd {
+export class GroupEndDetector {
   /** The members that own the other partitions with unread records when this member finishes. */
   leftToOthers: readonly UnreadOwner[] = []
   readonly #admin: AdminClient
@@ -35,7 +35,7 @@ export class GroupEnd {
   #isChecking = false
 
   /**
-   * @param onReached called once.
+   * @param onReached called once, when this member is done.
    * @param log prints the reason for waiting.
    */
   constructor(admin: AdminClient, onReached: () => void, log: (line: string) => void) {
@@ -44,7 +44,7 @@ export class GroupEnd {
     this.#log = log
   }
 
-  /** Records the end offsets of newly assigned partitions; the `onAssigned` hook. Errors: those of their leaders. */
+  /** The `onAssigned` hook: records the end offsets of newly assigned partitions. Errors: any error of ListOffsets. */
   async addPartitions(partitions: readonly TopicPartition[]): Promise<void> {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
     for (const { topic, partition, error, visibleEnd } of await this.#admin.listOffsets(queries)) {
@@ -71,20 +71,20 @@ export class GroupEnd {
 
   async #check(subscription: GroupSubscription): Promise<void> {
     if (this.#timer === null || this.#isChecking || performance.now() < this.#nextCheckAtMs) return
-    if (!this.#isRead(subscription.assignment)) return
+    if (!this.#isFullyRead(subscription.assignment)) return
     this.#isChecking = true
     try {
-      if (await this.#isBeyondLog(subscription.assignment)) return
+      if (await this.#hasPositionBeyondLogEnd(subscription.assignment)) return
       const group = await this.#admin.describeGroup(subscription.group)
       const thisMember = group.members.find(({ memberId }) => memberId === subscription.memberId)
-      const isSettled = group.state !== 'assigning' && thisMember !== undefined && thisMember.revoking.length === 0
-      const isComplete = isSettled && thisMember.target.length === thisMember.assigned.length
+      const isStable = group.state !== 'assigning' && thisMember !== undefined && thisMember.revoking.length === 0
+      const isFullyAssigned = isStable && thisMember.target.length === thisMember.assigned.length
       const { assignment } = subscription
       if (
         this.#timer === null ||
-        !isComplete ||
+        !isFullyAssigned ||
         thisMember.target.length !== assignment.length ||
-        !this.#isRead(assignment)
+        !this.#isFullyRead(assignment)
       )
         return
       const owners = ownersOfUnread(group, thisMember.memberId, performance.now() - this.#startedAtMs)
@@ -100,7 +100,7 @@ export class GroupEnd {
   }
 
   /** Whether a committed offset is out of range. The subscription reports or resets it at its first fetch. */
-  async #isBeyondLog(assignment: readonly AssignedPartition[]): Promise<boolean> {
+  async #hasPositionBeyondLogEnd(assignment: readonly AssignedPartition[]): Promise<boolean> {
     const ahead = assignment.filter((each) => each.position > this.#ends.get(keyOf(each))!)
     if (ahead.length === 0) return false
     const queries = ahead.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
@@ -116,13 +116,13 @@ export class GroupEnd {
       if (member.silentMs < SILENCE_MS || this.#reported.has(member.memberId)) continue
       this.#reported.add(member.memberId)
       const silence = `${memberName(owner)} has sent no heartbeat for ${formatDuration(member.silentMs)}`
-      const end = `the group reassigns them in ${formatDuration(expiresInMs)} unless it comes back`
-      this.#log(`waiting: ${silence} and holds ${formatTopicPartitions(partitions)}; ${end}\n`)
+      const reassignment = `the group reassigns them in ${formatDuration(expiresInMs)} unless it comes back`
+      this.#log(`waiting: ${silence} and holds ${formatTopicPartitions(partitions)}; ${reassignment}\n`)
     }
     return silent.length > 0
   }
 
-  #isRead(assignment: readonly AssignedPartition[]): boolean {
+  #isFullyRead(assignment: readonly AssignedPartition[]): boolean {
     return assignment.every(
       (assigned) => assigned.position >= (this.#ends.get(keyOf(assigned)) ?? Number.POSITIVE_INFINITY),
     )

@@ -11,7 +11,7 @@ export interface ReadRequest {
   readonly follow: boolean
 }
 
-/** `end` is exclusive and never below `start`; `null` = no end. */
+/** The offsets to read in one partition. `end` is exclusive and never below `start`; `null` = no end. */
 export interface ReadRange {
   readonly partition: number
   readonly start: number

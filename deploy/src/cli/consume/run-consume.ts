@@ -50,9 +50,9 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
     await withClient(options, async (client) => {
       const ranges = await findRanges(client, request, options.partition)
       for (const { partition, start } of ranges) progress.positions.set(partition, start)
-      const open = ranges.filter(({ start, end }) => end === null || start < end)
-      if (open.length > 0)
-        await copyRecords(client, topic, open, {
+      const nonEmptyRanges = ranges.filter(({ start, end }) => end === null || start < end)
+      if (nonEmptyRanges.length > 0)
+        await copyRecords(client, topic, nonEmptyRanges, {
           startPosition: startPositionOf(request.from),
           options,
           format,
@@ -123,15 +123,15 @@ async function copyRecords(
     if (options.follow === true) log(`${error.message}\n`)
     else stalled.abort(error)
   })
-  const reading = AbortSignal.any([signal, stalled.signal])
+  const readSignal = AbortSignal.any([signal, stalled.signal])
   try {
-    for await (const batch of subscription.batches({ signal: reading })) {
+    for await (const batch of subscription.batches({ signal: readSignal })) {
       for (const record of batch) {
-        const full = format(record, out)
+        const isOutputFull = format(record, out)
         progress.recordCount += 1
         progress.bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
         progress.positions.set(record.partition, record.offset + 1)
-        if (full) await out.drain(reading)
+        if (isOutputFull) await out.drain(readSignal)
         if (progress.recordCount === limit) return
       }
       if (options.follow === true) out.flush()

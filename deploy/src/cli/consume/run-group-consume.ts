@@ -22,11 +22,12 @@ import { printTimes } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { printConnectionEvents } from './connection-events.ts'
 import { type ConsumeOptions, type GroupConsumeRequest, isolationOf } from './consume-request.ts'
-import { GroupEnd, memberName } from './group-end.ts'
+import { GroupEndDetector, memberName } from './group-end.ts'
 import type { UnreadOwner } from './unread-owners.ts'
 
-/** After a crash, the records of up to one interval may be printed again. */
+/** How often offsets are committed. After a crash, the records of up to one interval may be printed again. */
 const COMMIT_INTERVAL_MS = 1000
+/** How long newly assigned partitions are collected, so that they are printed on one line. */
 const ASSIGNMENT_DELAY_MS = 50
 /** Limits the time to close the subscription, because the reader of the output may have stopped reading. */
 const CLOSE_TIMEOUT_MS = 1000
@@ -63,9 +64,14 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
   const restoreOutput = onOutputClosed(() => closed.abort())
   const startedAtMs = performance.now()
   const progress: GroupProgress = { recordCount: 0, bytes: 0, committed: new Map(), leftToOthers: [] }
-  const ends = { interrupted: shutdown.signal, closed, reached: new AbortController(), stalled: new AbortController() }
+  const exitSignals = {
+    interrupted: shutdown.signal,
+    closed,
+    reached: new AbortController(),
+    stalled: new AbortController(),
+  }
   try {
-    await withClient(options, (client) => readAsMember(client, { request, options, format, progress, ends }))
+    await withClient(options, (client) => readAsMember(client, { request, options, format, progress, exitSignals }))
   } catch (error) {
     if (closed.signal.aborted) {
       // The reader may not have read everything that was written to the pipe, so only committed offsets are certain.
@@ -73,7 +79,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
       if (options.quiet !== true && options.output === 'table') writeDiagnostic(text)
       return
     }
-    if (!shutdown.signal.aborted) throw withAdvice(error, request.group)
+    if (!shutdown.signal.aborted) throw withSeekHint(error, request.group)
     throw interruptedError(
       `stopped after ${counted(progress.recordCount, 'record')}; ${committedText(request.group, progress)}`,
       'run the same command to resume',
@@ -90,18 +96,18 @@ interface MemberContext {
   readonly options: ConsumeOptions
   readonly format: RecordFormat
   readonly progress: GroupProgress
-  readonly ends: ExitSignals
+  readonly exitSignals: ExitSignals
 }
 
 async function readAsMember(client: Client, context: MemberContext): Promise<void> {
-  const { request, options, progress, ends } = context
+  const { request, options, progress, exitSignals } = context
   const { group, topics, topicPattern, instanceId, from } = request
-  // The group would wait indefinitely for a mistyped topic.
-  if (topics.length > 0) await client.admin.describeTopics(topics, { signal: ends.interrupted })
+  // Check that the topics exist, because the group would wait indefinitely for a mistyped topic.
+  if (topics.length > 0) await client.admin.describeTopics(topics, { signal: exitSignals.interrupted })
   const log = (line: string): void => {
     if (options.quiet !== true) writeDiagnostic(line)
   }
-  const end = new GroupEnd(client.admin, () => ends.reached.abort(), log)
+  const endDetector = new GroupEndDetector(client.admin, () => exitSignals.reached.abort(), log)
   await using consumer = createConsumer(client, { isolation: isolationOf(options), rack: options.rack })
   const subscription = await consumer.subscribe(
     {
@@ -112,41 +118,45 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
       from,
       autoCommitIntervalMs: COMMIT_INTERVAL_MS,
       closeTimeoutMs: CLOSE_TIMEOUT_MS,
-      ...(options.follow === true ? {} : { onAssigned: (partitions) => end.addPartitions(partitions) }),
+      ...(options.follow === true ? {} : { onAssigned: (partitions) => endDetector.addPartitions(partitions) }),
     },
-    { signal: ends.interrupted },
+    { signal: exitSignals.interrupted },
   )
   printGroupEvents(subscription, log, progress)
   printConnectionEvents(subscription, log, (error) => {
     if (options.follow === true) log(`${error.message}\n`)
-    else ends.stalled.abort(error)
+    else exitSignals.stalled.abort(error)
   })
-  if (options.follow !== true) end.watch(subscription)
+  if (options.follow !== true) endDetector.watch(subscription)
   try {
-    await copyRecords(subscription, context, end)
-    progress.leftToOthers = end.leftToOthers
+    await copyRecords(subscription, context, endDetector)
+    progress.leftToOthers = endDetector.leftToOthers
   } finally {
-    end.close()
+    endDetector.close()
     await subscription.close()
   }
 }
 
-async function copyRecords(subscription: GroupSubscription, context: MemberContext, end: GroupEnd): Promise<void> {
-  const { options, progress, ends } = context
+async function copyRecords(
+  subscription: GroupSubscription,
+  context: MemberContext,
+  endDetector: GroupEndDetector,
+): Promise<void> {
+  const { options, progress, exitSignals } = context
   const out = new ChunkWriter(process.stdout)
   const limit = options.count ?? Number.POSITIVE_INFINITY
-  const { interrupted, closed, reached, stalled } = ends
+  const { interrupted, closed, reached, stalled } = exitSignals
   const signal = AbortSignal.any([interrupted, closed.signal, reached.signal, stalled.signal])
   try {
     for await (const batch of subscription.batches({ signal })) {
       const nextOffset = await copyBatch(batch, out, context, signal)
       // The next iteration marks the batch as processed, so its output must be written first.
-      await out.written()
+      await out.flushAndWait()
       if (progress.recordCount === limit) {
         const { topic, partition, leaderEpoch } = batch
         return await subscription.commit({ topic, partition, offset: nextOffset, leaderEpoch })
       }
-      end.check()
+      endDetector.check()
     }
   } catch (error) {
     if (stalled.signal.aborted && !interrupted.aborted) throw stalled.signal.reason
@@ -166,10 +176,10 @@ async function copyBatch(
 ): Promise<number> {
   const limit = options.count ?? Number.POSITIVE_INFINITY
   for (const record of batch) {
-    const full = format(record, out)
+    const isOutputFull = format(record, out)
     progress.recordCount += 1
     progress.bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
-    if (full) await out.drain(signal)
+    if (isOutputFull) await out.drain(signal)
     if (progress.recordCount === limit) return record.offset + 1
   }
   return batch.nextOffset
@@ -206,7 +216,7 @@ function printGroupEvents(
 }
 
 /** Adds a `group seek` hint to an OFFSET_OUT_OF_RANGE error. */
-function withAdvice(error: unknown, group: string): unknown {
+function withSeekHint(error: unknown, group: string): unknown {
   if (!isStratalogError(error)) return error
   const { code, message, topic, partition, cause } = error
   // Unwraps an error thrown by this command's own `onAssigned` hook.
@@ -232,13 +242,13 @@ function summary(
 ): string {
   if (output !== 'table') {
     const nextOffsets = Object.fromEntries(committed)
-    const left = leftToOthers.map(({ member: { memberId, address }, partitions }) => ({
+    const otherOwners = leftToOthers.map(({ member: { memberId, address }, partitions }) => ({
       memberId,
       address,
       partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
     }))
     const counts = { group, recordCount, bytes, durationMs: Math.round(durationMs), nextOffsets }
-    return `${JSON.stringify({ ...counts, leftToOthers: left })}\n`
+    return `${JSON.stringify({ ...counts, leftToOthers: otherOwners })}\n`
   }
   const rate = formatRate(recordCount, bytes, durationMs)
   const others = leftToOthers.map(

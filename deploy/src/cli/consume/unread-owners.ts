@@ -15,8 +15,8 @@ export interface UnreadOwner {
   readonly expiresInMs: number
 }
 
-/** @param joinedMs for how long this member has been in the group. */
-export function ownersOfUnread(group: GroupDescription, ownMemberId: string, joinedMs: number): UnreadOwner[] {
+/** @param membershipMs how long this member has been in the group. */
+export function ownersOfUnread(group: GroupDescription, ownMemberId: string, membershipMs: number): UnreadOwner[] {
   return group.members.flatMap((member) => {
     const { memberId, silentMs, subscription } = member
     const partitions = group.partitions.filter(
@@ -25,6 +25,6 @@ export function ownersOfUnread(group: GroupDescription, ownMemberId: string, joi
     )
     if (memberId === ownMemberId || partitions.length === 0) return []
     const expiresInMs = Math.max(0, subscription.sessionTimeoutMs - silentMs)
-    return [{ member, partitions, isSilent: silentMs >= joinedMs, expiresInMs }]
+    return [{ member, partitions, isSilent: silentMs >= membershipMs, expiresInMs }]
   })
 }

@@ -6,12 +6,12 @@ import { type Client, createClient, delay, type GroupDescription, isStratalogErr
 import { type Consumer, createConsumer, type GroupSubscription } from '@stratalog/consumer'
 import { CommandError } from '../command-error.ts'
 import { FLIGHTS_TOPIC } from './load-flights.ts'
-import { ReadLedger } from './read-ledger.ts'
+import { ReadCounter } from './read-ledger.ts'
 
 export const FLIGHTS_GROUP = 'flight-readers'
 
 const MEMBER_NAMES = ['reader-1', 'reader-2'] as const
-/** Short, because the next demo must wait for the sessions of a killed demo to expire. */
+/** The session timeout is short, because the next demo must wait for the sessions of a killed demo to expire. */
 const SESSION_TIMEOUT_MS = 6_000
 const COMMIT_INTERVAL_MS = 1_000
 const POLL_INTERVAL_MS = 20
@@ -25,11 +25,11 @@ export interface MemberSummary {
   readonly recordCount: number
 }
 
-export interface ReadResult extends Pick<ReadLedger, 'recordCount' | 'bytes' | 'repeatedCount' | 'samples'> {
+export interface ReadResult extends Pick<ReadCounter, 'recordCount' | 'bytes' | 'repeatedCount' | 'samples'> {
   readonly durationMs: number
   /** Whether the group had committed anything before. */
   readonly resumed: boolean
-  readonly shares: readonly MemberSummary[]
+  readonly members: readonly MemberSummary[]
 }
 
 interface Member {
@@ -41,7 +41,7 @@ interface Member {
 
 export class FlightReaders implements AsyncDisposable {
   readonly #members: readonly Member[]
-  readonly #ledger = new ReadLedger()
+  readonly #ledger = new ReadCounter()
   /** Rejects when a member fails; never resolves. */
   readonly failed: Promise<never>
   #fail: (error: unknown) => void = () => {}
@@ -77,12 +77,12 @@ export class FlightReaders implements AsyncDisposable {
     await Promise.all(this.#members.map(({ subscription }) => subscription.commit()))
     const { recordCount, bytes, repeatedCount, samples } = this.#ledger
     const resumed = committed.some(({ offset }) => offset !== null && offset > 0)
-    return { recordCount, bytes, durationMs, repeatedCount, resumed, samples, shares: this.#memberSummaries() }
+    return { recordCount, bytes, durationMs, repeatedCount, resumed, samples, members: this.#memberSummaries() }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isLeaving = true
-    const left = Promise.all(
+    const closed = Promise.all(
       this.#members.map(async ({ consumer, client }) => {
         await consumer.close()
         await client.close()
@@ -90,10 +90,10 @@ export class FlightReaders implements AsyncDisposable {
     )
     // If the brokers are stopping too, there is no response, and the members' sessions expire.
     const timeout = new AbortController()
-    await Promise.race([left, delay(LEAVE_TIMEOUT_MS, timeout.signal).catch(() => {})])
+    await Promise.race([closed, delay(LEAVE_TIMEOUT_MS, timeout.signal).catch(() => {})])
     timeout.abort()
     await Promise.all(this.#members.map(({ client }) => client.close()))
-    await left
+    await closed
   }
 
   async #read({ name, subscription }: Member): Promise<void> {
@@ -108,14 +108,16 @@ export class FlightReaders implements AsyncDisposable {
   async #waitForAssignment(admin: Client['admin'], signal: AbortSignal): Promise<void> {
     const deadlineMs = performance.now() + ASSIGNMENT_TIMEOUT_MS
     for (;;) {
-      const seen = await admin.describeGroup(FLIGHTS_GROUP, { signal }).catch((error: unknown) => {
+      const description = await admin.describeGroup(FLIGHTS_GROUP, { signal }).catch((error: unknown) => {
         // Right after a start there may be no coordinator yet.
         if (isStratalogError(error) && error.retriable) return error
         throw error
       })
-      if (!isStratalogError(seen) && this.#isAssignedIn(seen)) return
+      if (!isStratalogError(description) && this.#isAssignedIn(description)) return
       if (performance.now() > deadlineMs) {
-        const why = isStratalogError(seen) ? seen.message : seen.reasons.join(' ') || seen.state
+        const why = isStratalogError(description)
+          ? description.message
+          : description.reasons.join(' ') || description.state
         const text = `the members of group ${FLIGHTS_GROUP} were not assigned partitions: ${why}`
         throw new CommandError('UNHEALTHY', text, `see: stratalog group describe ${FLIGHTS_GROUP}`)
       }
@@ -124,7 +126,7 @@ export class FlightReaders implements AsyncDisposable {
   }
 
   #isAssignedIn({ state, members }: GroupDescription): boolean {
-    const isShared = this.#members.every(({ subscription }) => {
+    const isEachMemberAssigned = this.#members.every(({ subscription }) => {
       const described = members.find(({ memberId }) => memberId === subscription.memberId)
       return (
         described !== undefined &&
@@ -132,7 +134,7 @@ export class FlightReaders implements AsyncDisposable {
         described.assigned.length === subscription.assignment.length
       )
     })
-    return isShared && state === 'stable'
+    return isEachMemberAssigned && state === 'stable'
   }
 
   async #untilRead(ends: ReadonlyMap<number, number>, signal: AbortSignal): Promise<void> {

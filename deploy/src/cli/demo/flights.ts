@@ -30,11 +30,11 @@ export async function readFlights(): Promise<FlightRecord[]> {
  * which ones it has.
  */
 export function missingFlights(flights: readonly FlightRecord[], counts: readonly number[]): FlightRecord[] {
-  const left = [...counts]
+  const remainingCounts = [...counts]
   return flights.filter(({ key }) => {
-    const partition = partitionForKey(Buffer.from(key), left.length)
-    const present = (left[partition] ?? 0) > 0
-    if (present) left[partition] = (left[partition] ?? 0) - 1
-    return !present
+    const partition = partitionForKey(Buffer.from(key), remainingCounts.length)
+    const isPresent = (remainingCounts[partition] ?? 0) > 0
+    if (isPresent) remainingCounts[partition] = (remainingCounts[partition] ?? 0) - 1
+    return !isPresent
   })
 }

@@ -22,19 +22,23 @@ export interface LoadResult {
 export async function loadFlights(client: Client, signal: AbortSignal): Promise<LoadResult> {
   const { topic, created } = await ensureTopic(client, signal)
   const partitionCount = topic.partitions.length
-  const present = topic.partitions.reduce((sum, each) => sum + (each.visibleEnd ?? 0) - (each.logStartOffset ?? 0), 0)
-  const nothing = { created, partitionCount, sentCount: 0, bytes: 0, durationMs: 0, durability: null }
-  if (present >= FLIGHT_COUNT) return nothing
+  const presentCount = topic.partitions.reduce(
+    (sum, each) => sum + (each.visibleEnd ?? 0) - (each.logStartOffset ?? 0),
+    0,
+  )
+  const emptyResult = { created, partitionCount, sentCount: 0, bytes: 0, durationMs: 0, durability: null }
+  if (presentCount >= FLIGHT_COUNT) return emptyResult
   const flights = await readFlights()
-  const missing = present === 0 ? flights : missingFlights(flights, await countRecords(client, partitionCount, signal))
-  if (missing.length === 0) return nothing
+  const missing =
+    presentCount === 0 ? flights : missingFlights(flights, await countRecords(client, partitionCount, signal))
+  if (missing.length === 0) return emptyResult
   const startedAtMs = performance.now()
   await using producer = createProducer(client)
   const sent = missing.map((flight) => ({ topic: FLIGHTS_TOPIC, ...flight }))
   const acks = await producer.sendBatch(sent, { signal })
   const bytes = missing.reduce((sum, { key, value }) => sum + key.length + value.length, 0)
   const durability = acks.every((ack) => ack.durability === 'fsynced') ? 'fsynced' : 'replicated'
-  return { ...nothing, sentCount: missing.length, bytes, durationMs: performance.now() - startedAtMs, durability }
+  return { ...emptyResult, sentCount: missing.length, bytes, durationMs: performance.now() - startedAtMs, durability }
 }
 
 async function ensureTopic(client: Client, signal: AbortSignal): Promise<{ topic: TopicMetadata; created: boolean }> {
@@ -44,7 +48,7 @@ async function ensureTopic(client: Client, signal: AbortSignal): Promise<{ topic
   } catch (error) {
     if (!isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) throw error
   }
-  // The default retention would have deleted the flights when the demo is started again after a week.
+  // Disable retention, which by default would delete the flights if the demo is started again after a week.
   const configs = { 'retention.ms': '-1' }
   const topic = await client.admin.createTopic(
     { name: FLIGHTS_TOPIC, partitionCount: PARTITION_COUNT, replicationFactor: REPLICATION_FACTOR, configs },

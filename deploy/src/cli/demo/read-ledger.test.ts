@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ReadLedger } from './read-ledger.ts'
+import { ReadCounter } from './read-ledger.ts'
 
 test('records are counted by member, and duplicates are detected', () => {
-  const ledger = new ReadLedger()
+  const ledger = new ReadCounter()
   const record = { topic: 't', key: Buffer.from('k'), value: Buffer.from('vv') }
   for (const offset of [0, 1, 3]) ledger.add('a', { ...record, partition: 0, offset })
   ledger.add('b', { ...record, partition: 1, offset: 7 })

@@ -6,7 +6,7 @@ import type { PrintableRecord } from '../output/record-format.ts'
 
 const SAMPLE_COUNT = 3
 
-export class ReadLedger {
+export class ReadCounter {
   recordCount = 0
   bytes = 0
   repeatedCount = 0

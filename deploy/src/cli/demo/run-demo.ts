@@ -6,13 +6,13 @@
 import { createClient } from '@stratalog/client'
 import { formatCount } from '@stratalog/proto'
 import { DevCluster } from '../cluster/dev-cluster.ts'
-import { waitForEnd } from '../cluster/run-dev.ts'
+import { superviseUntilShutdown } from '../cluster/run-dev.ts'
 import { CommandError } from '../command-error.ts'
 import { formatPartitions } from '../group/partition-selection.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
-import { type Column, left, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { FLIGHTS_GROUP, FlightReaders, type MemberSummary, type ReadResult } from './flight-readers.ts'
 import { FLIGHT_COUNT } from './flights.ts'
@@ -44,7 +44,7 @@ export async function runDemo(options: DemoOptions): Promise<void> {
     printReadResult(await readers.readAll(client.admin, shutdown.signal))
     printNextSteps(cluster.bootstrap)
     readers.failed.catch((error: Error) => printLine(`a member of group ${FLIGHTS_GROUP} has failed: ${error.message}`))
-    await waitForEnd(cluster, shutdown, 'table')
+    await superviseUntilShutdown(cluster, shutdown, 'table')
   } catch (error) {
     if (shutdown.signal.aborted) return
     throw error
@@ -71,14 +71,14 @@ function printLoadResult(result: LoadResult): void {
     printLine(`topic ${FLIGHTS_TOPIC} is loaded already: nothing was sent`)
     return
   }
-  const what = sentCount === FLIGHT_COUNT ? 'flights' : 'flights that an earlier run did not load'
+  const noun = sentCount === FLIGHT_COUNT ? 'flights' : 'flights that an earlier run did not load'
   const rate = formatRate(sentCount, bytes, durationMs)
-  printLine(`loaded ${formatCount(sentCount)} ${what} (key = origin) in ${formatDuration(durationMs)}: ${rate}`)
+  printLine(`loaded ${formatCount(sentCount)} ${noun} (key = origin) in ${formatDuration(durationMs)}: ${rate}`)
   printLine(`every record was acknowledged as ${durability}`)
 }
 
 function printReadResult(result: ReadResult): void {
-  const { recordCount, bytes, durationMs, repeatedCount, resumed, shares, samples } = result
+  const { recordCount, bytes, durationMs, repeatedCount, resumed, members, samples } = result
   if (repeatedCount > 0 || (!resumed && recordCount < FLIGHT_COUNT)) {
     const count = `${formatCount(recordCount)} of ${formatCount(FLIGHT_COUNT)} flights came back`
     const message = repeatedCount > 0 ? `${count}, ${formatCount(repeatedCount)} of them duplicates` : `only ${count}`
@@ -90,23 +90,23 @@ function printReadResult(result: ReadResult): void {
   if (recordCount === 0) printLine(`${group} resumes from its committed offsets: it has read everything already\n`)
   else printLine(`${group} read ${amount}, in ${formatDuration(durationMs)}: ${rate}; no duplicates\n`)
   const columns: readonly Column<MemberSummary>[] = [
-    left('MEMBER', ({ name }) => name),
-    left('PARTITIONS', ({ partitions }) => formatPartitions(partitions)),
-    right('RECORDS', ({ recordCount: count }) => formatCount(count)),
+    leftColumn('MEMBER', ({ name }) => name),
+    leftColumn('PARTITIONS', ({ partitions }) => formatPartitions(partitions)),
+    rightColumn('RECORDS', ({ recordCount: count }) => formatCount(count)),
   ]
-  printLine(renderTable(columns, shares))
+  printLine(renderTable(columns, members))
   if (samples.length > 0) printLine(`some of them:\n${samples.map((line) => `  ${line}`).join('\n')}\n`)
 }
 
 function printNextSteps(bootstrap: string): void {
-  const where = bootstrap === DEFAULT_BOOTSTRAP ? '' : ` --bootstrap ${bootstrap}`
+  const bootstrapOption = bootstrap === DEFAULT_BOOTSTRAP ? '' : ` --bootstrap ${bootstrap}`
   printLine(`both members keep running; see them in a browser: http://${bootstrap.split(',')[0]}/
 or inspect and join the group from another terminal:
-  npx stratalog group describe ${FLIGHTS_GROUP} --watch${where}
-  npx stratalog consume ${FLIGHTS_TOPIC} --group ${FLIGHTS_GROUP} --follow${where}
-  npx stratalog consume ${FLIGHTS_TOPIC} --group my-group --count 5 --format '%p@%o %k %v\\n'${where}
-  echo hello | npx stratalog produce ${FLIGHTS_TOPIC}${where}
-  npx stratalog topic describe ${FLIGHTS_TOPIC}${where}
+  npx stratalog group describe ${FLIGHTS_GROUP} --watch${bootstrapOption}
+  npx stratalog consume ${FLIGHTS_TOPIC} --group ${FLIGHTS_GROUP} --follow${bootstrapOption}
+  npx stratalog consume ${FLIGHTS_TOPIC} --group my-group --count 5 --format '%p@%o %k %v\\n'${bootstrapOption}
+  echo hello | npx stratalog produce ${FLIGHTS_TOPIC}${bootstrapOption}
+  npx stratalog topic describe ${FLIGHTS_TOPIC}${bootstrapOption}
 stop with Ctrl-C; the data is kept`)
 }
 

@@ -12,7 +12,7 @@ import { type ArchivedFile, tarOf } from './tar.ts'
 
 export interface BundleContents {
   readonly cluster: ClusterDescription
-  readonly seen: HostsReport | null
+  readonly hostsReport: HostsReport | null
   readonly findings: readonly Finding[]
 }
 
@@ -23,7 +23,7 @@ export async function writeBundle(
   contents: BundleContents,
   nowMs: number,
 ): Promise<void> {
-  const { cluster, seen, findings } = contents
+  const { cluster, hostsReport, findings } = contents
   const directory = `stratalog-${new Date(nowMs).toISOString().replace(/[:.]/g, '-')}`
   const file = (name: string, data: unknown): ArchivedFile => {
     return { name: `${directory}/${name}.json`, content: `${JSON.stringify(data, null, 2)}\n` }
@@ -37,7 +37,7 @@ export async function writeBundle(
   const files = [
     file('findings', findings),
     file('cluster', cluster),
-    file('hosts', seen),
+    file('hosts', hostsReport),
     file('quorum', quorum),
     file('partitions', partitions),
     file('groups', groups),

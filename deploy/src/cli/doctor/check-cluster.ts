@@ -29,13 +29,13 @@ function checkCauses({ causes, problems, untoldProblemCount, brokers, partitions
 }
 
 function checkDisks({ brokers, causes, brokerId: respondingId, version }: ClusterDescription): Finding[] {
-  const known = brokers.filter(({ diskBytes }) => diskBytes > 0)
-  if (known.length === 0) {
+  const withDiskInfo = brokers.filter(({ diskBytes }) => diskBytes > 0)
+  if (withDiskInfo.length === 0) {
     return [finding('unknown', 'disks', `broker ${respondingId}, which handled the request, runs ${version}`)]
   }
-  const silent = brokers.filter(({ diskBytes, state }) => diskBytes === 0 && state !== 'unreachable')
-  const found = silent.map((broker) => finding('unknown', 'disks', `the disk of ${named(broker)}`))
-  const [fullest] = known.toSorted((a, b) => a.diskFreeBytes / a.diskBytes - b.diskFreeBytes / b.diskBytes)
+  const withoutDiskInfo = brokers.filter(({ diskBytes, state }) => diskBytes === 0 && state !== 'unreachable')
+  const found = withoutDiskInfo.map((broker) => finding('unknown', 'disks', `the disk of ${describeBroker(broker)}`))
+  const [fullest] = withDiskInfo.toSorted((a, b) => a.diskFreeBytes / a.diskBytes - b.diskFreeBytes / b.diskBytes)
   if (fullest === undefined || causes.some(({ kind }) => kind.startsWith('disk-'))) return found
   const { brokerId, diskFreeBytes, diskBytes } = fullest
   const free = `${formatBytes(diskFreeBytes)} of ${formatBytes(diskBytes)}`
@@ -59,14 +59,14 @@ function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[]
     const text = `every broker runs ${version} and supports feature level ${level}; the cluster is at ${featureLevel}. Raising it cannot be undone`
     return [finding('note', 'versions', text, 'stratalog cluster upgrade')]
   }
-  const isAbsent = levels.includes(0) ? ' (unreachable brokers were not checked)' : ''
-  return [finding('ok', 'versions', `every broker runs ${version}${isAbsent}; feature level ${featureLevel}`)]
+  const uncheckedRemark = levels.includes(0) ? ' (unreachable brokers were not checked)' : ''
+  return [finding('ok', 'versions', `every broker runs ${version}${uncheckedRemark}; feature level ${featureLevel}`)]
 }
 
 function checkNotices({ notices }: ClusterDescription): Finding[] {
   return notices.map((notice) => finding('note', 'security', notice))
 }
 
-function named({ brokerId, version }: BrokerDescription): string {
+function describeBroker({ brokerId, version }: BrokerDescription): string {
   return `broker ${brokerId}, which runs ${version}`
 }

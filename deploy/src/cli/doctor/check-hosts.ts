@@ -12,7 +12,7 @@ export interface HostsReport {
 
 /** The largest acceptable clock skew. More than this affects tokens, retention and record timestamps. */
 const SKEW_MS_MAX = 1000
-/** A broker needs two file descriptors for each partition that is written to. */
+/** A lower open file limit causes a warning. A broker needs two file descriptors per partition that is written to. */
 const OPEN_FILES_MIN = 4096
 const OPEN_FILES_FRACTION_MAX = 0.8
 const THREAD_POOL_MIN = 24
@@ -20,20 +20,20 @@ const DAY_MS = 86_400_000
 const EXPIRY_DAYS = 30
 
 /**
- * @param seen null if the responding broker does not report host details.
+ * @param report null if the responding broker does not report host details.
  * @param nowMs ms since 1970.
  */
-export function checkHosts(seen: HostsReport | null, cluster: ClusterDescription, nowMs: number): Finding[] {
-  if (seen === null) {
+export function checkHosts(report: HostsReport | null, cluster: ClusterDescription, nowMs: number): Finding[] {
+  if (report === null) {
     const text = `clocks, limits and certificates: broker ${cluster.brokerId}, which handled the request, runs ${cluster.version}`
     return [finding('unknown', 'limits', text)]
   }
-  const known = seen.hosts.filter(({ error }) => error === null)
+  const responsiveHosts = report.hosts.filter(({ error }) => error === null)
   return [
-    ...seen.hosts.flatMap((host) => checkResponded(host, cluster)),
-    ...checkClocks(known, seen),
-    ...checkLimits(known),
-    ...checkCertificates(known, nowMs),
+    ...report.hosts.flatMap((host) => checkResponded(host, cluster)),
+    ...checkClocks(responsiveHosts, report),
+    ...checkLimits(responsiveHosts),
+    ...checkCertificates(responsiveHosts, nowMs),
   ]
 }
 
@@ -48,12 +48,12 @@ function checkResponded({ brokerId, error }: BrokerHost, { brokers }: ClusterDes
 function checkClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }: HostsReport): Finding[] {
   if (hosts.length === 0) return []
   const sorted = hosts.toSorted((a, b) => a.clockAheadMs - b.clockAheadMs)
-  const [last, first] = [sorted[0]!, sorted.at(-1)!]
+  const [mostBehind, mostAhead] = [sorted[0]!, sorted.at(-1)!]
   const command = 'timedatectl set-ntp true'
-  const apartMs = first.clockAheadMs - last.clockAheadMs
-  const uncertaintyMs = (first.roundTripMs + last.roundTripMs) / 2
+  const apartMs = mostAhead.clockAheadMs - mostBehind.clockAheadMs
+  const uncertaintyMs = (mostAhead.roundTripMs + mostBehind.roundTripMs) / 2
   if (apartMs - uncertaintyMs > SKEW_MS_MAX) {
-    const text = `the clock of broker ${first.brokerId} is ${formatDuration(apartMs)} ahead of broker ${last.brokerId}, which affects record timestamps, retention and authentication. Run on the host with the wrong time`
+    const text = `the clock of broker ${mostAhead.brokerId} is ${formatDuration(apartMs)} ahead of broker ${mostBehind.brokerId}, which affects record timestamps, retention and authentication. Run on the host with the wrong time`
     return [finding('problem', 'clocks', text, command)]
   }
   const localSkewMs = Math.abs(clockAheadMs)
@@ -67,14 +67,14 @@ function checkClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }
 
 function checkLimits(hosts: readonly BrokerHost[]): Finding[] {
   const found = hosts.flatMap(({ brokerId, openFiles, openFilesMax, threadPoolSize }): Finding[] => {
-    const raise = 'ulimit -n 65536'
+    const raiseCommand = 'ulimit -n 65536'
     const advice = 'raise the limit where it is started, or LimitNOFILE of its systemd unit'
     const isNearlyOut = openFilesMax > 0 && openFiles > openFilesMax * OPEN_FILES_FRACTION_MAX
     const openFilesText = `broker ${brokerId} has ${openFiles} files open and may open ${openFilesMax}`
     return [
-      ...(isNearlyOut ? [finding('problem', 'limits', `${openFilesText}: ${advice}`, raise)] : []),
+      ...(isNearlyOut ? [finding('problem', 'limits', `${openFilesText}: ${advice}`, raiseCommand)] : []),
       ...(!isNearlyOut && openFilesMax > 0 && openFilesMax < OPEN_FILES_MIN
-        ? [finding('warning', 'limits', `${openFilesText}, which is low: ${advice}`, raise)]
+        ? [finding('warning', 'limits', `${openFilesText}, which is low: ${advice}`, raiseCommand)]
         : []),
       ...(threadPoolSize < THREAD_POOL_MIN
         ? [
@@ -89,9 +89,15 @@ function checkLimits(hosts: readonly BrokerHost[]): Finding[] {
     ]
   })
   if (found.length > 0 || hosts.length === 0) return found
-  const least = Math.min(...hosts.map(({ openFilesMax }) => openFilesMax || Number.POSITIVE_INFINITY))
+  const lowestLimit = Math.min(...hosts.map(({ openFilesMax }) => openFilesMax || Number.POSITIVE_INFINITY))
   const threads = `every broker has at least ${THREAD_POOL_MIN} threads for file I/O; no open file limit is reported`
-  return [finding('ok', 'limits', Number.isFinite(least) ? `every broker may open ${least} files or more` : threads)]
+  return [
+    finding(
+      'ok',
+      'limits',
+      Number.isFinite(lowestLimit) ? `every broker may open ${lowestLimit} files or more` : threads,
+    ),
+  ]
 }
 
 function checkCertificates(hosts: readonly BrokerHost[], nowMs: number): Finding[] {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { unmetSettings } from './check-settings.ts'
+import { ineffectiveSettings } from './check-settings.ts'
 
 const topic = (name: string, replicationFactor: number, configs: Record<string, string> = {}) => ({
   name,
@@ -15,8 +15,8 @@ test('min.insync.replicas is reported only above a majority, also where it is in
     topic('single', 1),
     topic('five', 5),
   ]
-  assert.deepEqual(unmetSettings(topics, new Map()), [])
-  const [finding, ...others] = unmetSettings(topics, new Map([['min.insync.replicas', '3']]))
+  assert.deepEqual(ineffectiveSettings(topics, new Map()), [])
+  const [finding, ...others] = ineffectiveSettings(topics, new Map([['min.insync.replicas', '3']]))
   assert.match(finding!.text, /min\.insync\.replicas above a majority .* 2 topics \(all, single\)/)
   assert.deepEqual([finding!.state, finding!.command, others], ['warning', 'stratalog topic describe all', []])
 })
@@ -24,7 +24,7 @@ test('min.insync.replicas is reported only above a majority, also where it is in
 test('unclean election and tiered storage are reported', () => {
   const configs = { 'unclean.leader.election.enable': 'true', 'remote.storage.enable': 'true' }
   assert.deepEqual(
-    unmetSettings([topic('orders', 3, configs)], new Map()).map(({ text }) => text.split(' ')[0]),
+    ineffectiveSettings([topic('orders', 3, configs)], new Map()).map(({ text }) => text.split(' ')[0]),
     ['unclean.leader.election.enable=true', 'remote.storage.enable=true'],
   )
 })

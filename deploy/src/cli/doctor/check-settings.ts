@@ -6,42 +6,42 @@ import { type Finding, finding } from './finding.ts'
 
 type Topic = Pick<TopicMetadata, 'name' | 'configs' | 'replicationFactor'>
 
-interface UnmetSetting {
+interface IneffectiveSetting {
   readonly key: string
-  readonly isUnmet: (value: string, topic: Topic) => boolean
-  readonly what: string
+  readonly isIneffective: (value: string, topic: Topic) => boolean
+  readonly description: string
   readonly consequence: string
 }
 
 const TOPIC_DEFAULTS = 'topic.defaults.'
 const NAMED_COUNT_MAX = 5
 
-const UNMET_SETTINGS: readonly UnmetSetting[] = [
+const INEFFECTIVE_SETTINGS: readonly IneffectiveSetting[] = [
   {
     key: 'min.insync.replicas',
-    isUnmet: (value, { replicationFactor }) => Number(value) > Math.floor(replicationFactor / 2) + 1,
-    what: 'min.insync.replicas above a majority of the replicas',
+    isIneffective: (value, { replicationFactor }) => Number(value) > Math.floor(replicationFactor / 2) + 1,
+    description: 'min.insync.replicas above a majority of the replicas',
     consequence: 'acks=all waits for a majority only; a higher replication factor puts each record on more brokers',
   },
   {
     key: 'unclean.leader.election.enable',
-    isUnmet: (value) => value === 'true',
-    what: 'unclean.leader.election.enable=true',
+    isIneffective: (value) => value === 'true',
+    description: 'unclean.leader.election.enable=true',
     consequence: 'a partition without a majority of its replicas stays unavailable instead of losing records',
   },
   {
     key: 'remote.storage.enable',
-    isUnmet: (value) => value === 'true',
-    what: 'remote.storage.enable=true',
+    isIneffective: (value) => value === 'true',
+    description: 'remote.storage.enable=true',
     consequence: "there is no tiered storage, so the brokers' disks must hold the whole retention",
   },
 ]
 
-/** Covers the topics and defaults that the user may describe. */
+/** Checks the settings of the topics, and the topic defaults, that the user may describe. */
 export async function checkSettings(admin: AdminClient, brokers: readonly BrokerDescription[]): Promise<Finding[]> {
   try {
     const [topics, defaults] = await Promise.all([admin.listTopics(), topicDefaults(admin, brokers)])
-    return unmetSettings(topics, defaults)
+    return ineffectiveSettings(topics, defaults)
   } catch (error) {
     if (!isStratalogError(error)) throw error
     return [finding('unknown', 'settings', `the settings of topics could not be read: ${error.message}`)]
@@ -52,13 +52,13 @@ export async function checkSettings(admin: AdminClient, brokers: readonly Broker
  * Returns one warning for each kind of setting.
  * @param defaults the brokers' topic defaults, by topic config key.
  */
-export function unmetSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
-  return UNMET_SETTINGS.flatMap(({ key, isUnmet, what, consequence }) => {
-    const affected = topics.filter((topic) => isUnmet(topic.configs[key] ?? defaults.get(key) ?? '', topic))
+export function ineffectiveSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
+  return INEFFECTIVE_SETTINGS.flatMap(({ key, isIneffective, description, consequence }) => {
+    const affected = topics.filter((topic) => isIneffective(topic.configs[key] ?? defaults.get(key) ?? '', topic))
     const names = affected.slice(0, NAMED_COUNT_MAX).map(({ name }) => name)
     if (names.length === 0) return []
     const list = `${names.join(', ')}${affected.length > names.length ? ', ...' : ''}`
-    const text = `${what} has no effect on ${counted(affected.length, 'topic')} (${list}): ${consequence}`
+    const text = `${description} has no effect on ${counted(affected.length, 'topic')} (${list}): ${consequence}`
     return [finding('warning', 'settings', text, `stratalog topic describe ${names[0]}`)]
   })
 }

@@ -4,7 +4,7 @@ import { type AdminClient, isStratalogError } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
-import { printAll } from '../output/printer.ts'
+import { printList } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { writeBundle } from './bundle.ts'
 import { checkCluster } from './check-cluster.ts'
@@ -17,17 +17,17 @@ import { FINDING_STATES, type Finding } from './finding.ts'
 export async function runDoctor(options: ClusterOptions & { readonly bundle?: string }): Promise<void> {
   const { bundle, output } = options
   const findings = await withClient(options, async ({ admin }) => {
-    const [cluster, seen] = await Promise.all([admin.describeCluster(), describeHosts(admin)])
+    const [cluster, hostsReport] = await Promise.all([admin.describeCluster(), describeHosts(admin)])
     const found = [
       ...checkCluster(cluster),
-      ...checkHosts(seen, cluster, Date.now()),
+      ...checkHosts(hostsReport, cluster, Date.now()),
       ...(await checkSettings(admin, cluster.brokers)),
       ...(await checkPorts(cluster.brokers)),
     ].sort((a, b) => FINDING_STATES.indexOf(a.state) - FINDING_STATES.indexOf(b.state))
-    if (bundle !== undefined) await writeBundle(bundle, admin, { cluster, seen, findings: found }, Date.now())
+    if (bundle !== undefined) await writeBundle(bundle, admin, { cluster, hostsReport, findings: found }, Date.now())
     return found
   })
-  printAll(findings, () => renderFindings(findings), output)
+  printList(findings, () => renderFindings(findings), output)
   if (bundle !== undefined && output === 'table') writeOutput(`\nwrote ${bundle}\n`)
   const problems = findings.filter(({ state }) => state === 'problem')
   const [worst] = problems

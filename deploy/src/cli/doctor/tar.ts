@@ -11,8 +11,8 @@ export interface ArchivedFile {
 export function tarOf(files: readonly ArchivedFile[], atMs: number): Buffer {
   const blocks = files.flatMap(({ name, content }) => {
     const bytes = Buffer.from(content)
-    const filling = Buffer.alloc((BLOCK_BYTES - (bytes.length % BLOCK_BYTES)) % BLOCK_BYTES)
-    return [headerOf(name, bytes.length, atMs), bytes, filling]
+    const padding = Buffer.alloc((BLOCK_BYTES - (bytes.length % BLOCK_BYTES)) % BLOCK_BYTES)
+    return [headerOf(name, bytes.length, atMs), bytes, padding]
   })
   return Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)])
 }

@@ -13,9 +13,9 @@ import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printListing } from '../output/printer.ts'
 import { formatDuration } from '../output/quantity.ts'
-import { left, right } from '../output/table.ts'
-import { listed } from '../output/waiting.ts'
-import { excessOf, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'
+import { leftColumn, rightColumn } from '../output/table.ts'
+import { formatNameList } from '../output/waiting.ts'
+import { exceededLimits, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'
 import { isSelected, parseTopicSelections, type TopicSelection } from './partition-selection.ts'
 
 const CONCURRENCY = 32
@@ -38,18 +38,18 @@ export async function showAllLags(options: GroupLagOptions): Promise<void> {
   printListing<GroupLag>(
     sorted,
     [
-      left('GROUP', ({ groupId }) => groupId),
-      left('STATE', ({ state }) => state),
-      right('MEMBERS', ({ memberCount }) => memberCount),
-      right('LAG', ({ total }) => formatCount(total.lagRecords)),
-      right('BEHIND', ({ total }) => (total.lagMs === null ? '-' : formatDuration(total.lagMs))),
-      right('NOT BEGUN', ({ total }) => total.uncommittedCount),
-      right('UNKNOWN', ({ total }) => total.unknownCount),
+      leftColumn('GROUP', ({ groupId }) => groupId),
+      leftColumn('STATE', ({ state }) => state),
+      rightColumn('MEMBERS', ({ memberCount }) => memberCount),
+      rightColumn('LAG', ({ total }) => formatCount(total.lagRecords)),
+      rightColumn('BEHIND', ({ total }) => (total.lagMs === null ? '-' : formatDuration(total.lagMs))),
+      rightColumn('NOT BEGUN', ({ total }) => total.uncommittedCount),
+      rightColumn('UNKNOWN', ({ total }) => total.unknownCount),
     ],
     options.output,
   )
-  checkAll(sorted, options)
-  throwIncomplete(errors)
+  checkLagLimits(sorted, options)
+  throwIfIncomplete(errors)
 }
 
 /**
@@ -57,10 +57,10 @@ export async function showAllLags(options: GroupLagOptions): Promise<void> {
  *
  * @param errors the errors of coordinators and groups that did not respond.
  */
-export function throwIncomplete(errors: readonly StratalogError[]): void {
+export function throwIfIncomplete(errors: readonly StratalogError[]): void {
   const [first] = errors
   if (first === undefined) return
-  const texts = listed([...new Set(errors.map(({ message }) => message))])
+  const texts = formatNameList([...new Set(errors.map(({ message }) => message))])
   throw new StratalogError(first.code, `the list is not complete: ${texts}`, { cause: first, hint: first.hint })
 }
 
@@ -73,9 +73,9 @@ function byLag(a: GroupLag, b: GroupLag): number {
 }
 
 async function fetchLags(admin: AdminClient, selections: readonly TopicSelection[] | null): Promise<AllLags> {
-  const { groups, errors: missing } = await admin.listGroups()
+  const { groups, errors: listErrors } = await admin.listGroups()
   const lags: GroupLag[] = []
-  const errors = [...missing]
+  const errors = [...listErrors]
   const waiting = groups.values()
   const work = async (): Promise<void> => {
     for (const { groupId } of waiting) {
@@ -95,16 +95,16 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
   return { lags, errors }
 }
 
-function checkAll(lags: readonly GroupLag[], options: GroupLagOptions): void {
+function checkLagLimits(lags: readonly GroupLag[], options: GroupLagOptions): void {
   const lagging = lags.flatMap(({ groupId, total }) => {
-    const excess = excessOf(total, options)
+    const excess = exceededLimits(total, options)
     return excess.length === 0 ? [] : [{ groupId, text: `${groupId} by ${excess.map(({ lag }) => lag).join(' and ')}` }]
   })
   const [worst] = lagging
   if (worst !== undefined) {
     throw new CommandError(
       'LAGGING',
-      `${lagging.length} of ${lags.length} groups are too far behind: ${listed(lagging.map(({ text }) => text))}`,
+      `${lagging.length} of ${lags.length} groups are too far behind: ${formatNameList(lagging.map(({ text }) => text))}`,
       `inspect the first one: stratalog group describe ${shellWord(worst.groupId)}`,
       EXIT_STATUS.unhealthy,
       { groups: lagging.map(({ groupId }) => groupId).join(',') },
@@ -114,7 +114,7 @@ function checkAll(lags: readonly GroupLag[], options: GroupLagOptions): void {
   if (unknown.length > 0) {
     throw new StratalogError(
       'LEADER_NOT_AVAILABLE',
-      `the lag of ${listed(unknown)} is incomplete: partition leaders do not respond`,
+      `the lag of ${formatNameList(unknown)} is incomplete: partition leaders do not respond`,
     )
   }
 }

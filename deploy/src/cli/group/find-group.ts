@@ -16,7 +16,7 @@ export async function withGroupSuggestion<Result>(
   }
 }
 
-/** `GROUP_ID_NOT_FOUND` that suggests a group with a similar name. */
+/** Creates a `GROUP_ID_NOT_FOUND` error that suggests a group with a similar name. */
 export async function noSuchGroup(admin: AdminClient, groupId: string, cause?: unknown): Promise<StratalogError> {
   const groups = await admin.listGroups().then(
     (list) => list.groups,

@@ -15,15 +15,15 @@ import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument, printDone, printListing } from '../output/printer.ts'
-import { left, renderTable, right } from '../output/table.ts'
+import { leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { showAllLags, throwIncomplete } from './all-lags.ts'
+import { showAllLags, throwIfIncomplete } from './all-lags.ts'
 import { withGroupSuggestion } from './find-group.ts'
-import { excessOf, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'
-import { lagText, partitionColumns, renderGroup, typeOf } from './group-text.ts'
+import { exceededLimits, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'
+import { formatGroupType, lagText, partitionColumns, renderGroup } from './group-text.ts'
 import {
-  byTopic,
   formatTopicPartitions,
+  groupByTopic,
   isSelected,
   parseTopicSelections,
   type TopicSelection,
@@ -39,15 +39,15 @@ export async function listGroups(options: ClusterOptions & { readonly state?: re
   printListing<GroupListing>(
     groups,
     [
-      left('GROUP', ({ groupId }) => groupId),
-      left('STATE', ({ state }) => state),
-      right('MEMBERS', ({ memberCount }) => memberCount),
-      right('COORDINATOR', ({ coordinatorId }) => coordinatorId),
-      left('TYPE', typeOf),
+      leftColumn('GROUP', ({ groupId }) => groupId),
+      leftColumn('STATE', ({ state }) => state),
+      rightColumn('MEMBERS', ({ memberCount }) => memberCount),
+      rightColumn('COORDINATOR', ({ coordinatorId }) => coordinatorId),
+      leftColumn('TYPE', formatGroupType),
     ],
     output,
   )
-  throwIncomplete(errors)
+  throwIfIncomplete(errors)
 }
 
 export async function describeGroup(
@@ -68,13 +68,16 @@ export async function describeGroup(
   }
 }
 
-/** Errors: `LAGGING` (status 6) above a limit, LEADER_NOT_AVAILABLE (5) if a lag is unknown. */
+/**
+ * Prints the lag of one group, or of all groups if `groupId` is undefined.
+ * Errors: `LAGGING` (exit status 6) if the lag exceeds a limit; LEADER_NOT_AVAILABLE (5) if a lag is unknown.
+ */
 export async function showLag(groupId: string | undefined, options: GroupLagOptions): Promise<void> {
   if (groupId === undefined) return await showAllLags(options)
   const selections = options.topic === undefined ? null : parseTopicSelections(options.topic)
   const group = await withClient(options, ({ admin }) => describe(admin, groupId))
   const partitions = group.partitions.filter((partition) => selections === null || isSelected(selections, partition))
-  if (selections !== null && partitions.length === 0) throw nothingSelected(groupId, options.topic ?? [])
+  if (selections !== null && partitions.length === 0) throw nothingSelectedError(groupId, options.topic ?? [])
   const total = totalLag(partitions)
   printDocument({ groupId, total, partitions }, () => renderLag(group, partitions, total), options.output)
   checkLag(groupId, total, options)
@@ -90,7 +93,7 @@ export async function deleteOffsets(
     const partitionsText = formatTopicPartitions(offsets)
     const warning = `This deletes the committed offsets of group ${groupId} for ${partitionsText}.`
     await confirm({ warning, name: groupId, declinedMessage: 'no offsets were deleted' }, options.yes === true)
-    const outcomes = await admin.deleteOffsets(groupId, byTopic(offsets))
+    const outcomes = await admin.deleteOffsets(groupId, groupByTopic(offsets))
     const failed = outcomes.find(({ error }) => error !== null)
     if (failed?.error) throw failed.error
     const deleted = offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset }))
@@ -115,7 +118,7 @@ function renderLag(group: GroupDescription, partitions: GroupDescription['partit
 
 function checkLag(groupId: string, total: LagTotal, limits: GroupLagOptions): void {
   const { lagRecords, lagMs, unknownCount } = total
-  const excess = excessOf(total, limits).map(({ lag, limit }) => `${lag}, more than ${limit}`)
+  const excess = exceededLimits(total, limits).map(({ lag, limit }) => `${lag}, more than ${limit}`)
   if (excess.length > 0) {
     throw new CommandError(
       'LAGGING',
@@ -136,17 +139,17 @@ async function committedOffsets(
   admin: AdminClient,
   groupId: string,
   selections: readonly TopicSelection[],
-  texts: readonly string[],
+  topicArguments: readonly string[],
 ): Promise<CommittedOffset[]> {
   const all = await withGroupSuggestion(admin, groupId, () => admin.fetchOffsets(groupId))
   const chosen = all.filter((partition) => partition.offset !== null && isSelected(selections, partition))
-  if (chosen.length === 0) throw nothingSelected(groupId, texts)
+  if (chosen.length === 0) throw nothingSelectedError(groupId, topicArguments)
   return chosen
 }
 
-function nothingSelected(groupId: string, texts: readonly string[]): Error {
+function nothingSelectedError(groupId: string, topicArguments: readonly string[]): Error {
   return usageError(
-    `group ${groupId} has no committed offsets for ${texts.join(', ')}`,
+    `group ${groupId} has no committed offsets for ${topicArguments.join(', ')}`,
     `list its offsets: stratalog group describe ${shellWord(groupId)}`,
   )
 }

@@ -12,6 +12,7 @@ export interface LagTotal {
   readonly lagMs: number | null
   /** Number of partitions without a committed offset. */
   readonly uncommittedCount: number
+  /** Number of partitions whose lag is unknown, because their leader did not respond. */
   readonly unknownCount: number
 }
 
@@ -38,14 +39,18 @@ export interface GroupLagOptions extends ClusterOptions {
   readonly maxTime?: number
 }
 
-export interface Excess {
+/** A limit that a group's lag exceeds, formatted for a message. */
+export interface ExceededLimit {
   /** The formatted lag, such as `1,234 records`. */
   readonly lag: string
   readonly limit: string
 }
 
-export function excessOf({ lagRecords, lagMs }: LagTotal, { maxRecords, maxTime }: GroupLagOptions): Excess[] {
-  const excess: Excess[] = []
+export function exceededLimits(
+  { lagRecords, lagMs }: LagTotal,
+  { maxRecords, maxTime }: GroupLagOptions,
+): ExceededLimit[] {
+  const excess: ExceededLimit[] = []
   if (maxRecords !== undefined && lagRecords > maxRecords) {
     excess.push({ lag: counted(lagRecords, 'record'), limit: formatCount(maxRecords) })
   }

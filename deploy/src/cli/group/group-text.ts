@@ -9,37 +9,37 @@ import {
 import { counted, formatCount } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { formatDuration } from '../output/quantity.ts'
-import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
 import { type LagTotal, totalLag } from './group-lag.ts'
 import { formatTopicPartitions } from './partition-selection.ts'
 
 export const MEMBER_COLUMNS: readonly Column<GroupMemberDescription>[] = [
-  left('MEMBER', ({ instanceId, memberId }) => instanceId || memberId),
-  left('CLIENT', ({ clientId }) => clientId || '-'),
-  left('ADDRESS', ({ address }) => address || '-'),
-  right('EPOCH', ({ memberEpoch }) => memberEpoch),
-  left('OWNS', ({ assigned }) => formatTopicPartitions(assigned)),
-  left('GIVES UP', ({ revoking }) => formatTopicPartitions(revoking)),
-  left('WAITS FOR', ({ target, assigned }) => {
+  leftColumn('MEMBER', ({ instanceId, memberId }) => instanceId || memberId),
+  leftColumn('CLIENT', ({ clientId }) => clientId || '-'),
+  leftColumn('ADDRESS', ({ address }) => address || '-'),
+  rightColumn('EPOCH', ({ memberEpoch }) => memberEpoch),
+  leftColumn('OWNS', ({ assigned }) => formatTopicPartitions(assigned)),
+  leftColumn('GIVES UP', ({ revoking }) => formatTopicPartitions(revoking)),
+  leftColumn('WAITS FOR', ({ target, assigned }) => {
     const owned = new Set(assigned.map(({ topic, partition }) => `${topic}-${partition}`))
     return formatTopicPartitions(target.filter(({ topic, partition }) => !owned.has(`${topic}-${partition}`)))
   }),
-  left('HEARD', ({ silentMs }) => `${formatDuration(silentMs)} ago`),
+  leftColumn('HEARD', ({ silentMs }) => `${formatDuration(silentMs)} ago`),
 ]
 
 const SETTING_COLUMNS: readonly Column<readonly [string, string]>[] = [
-  left('SETTING', ([name]) => name),
-  left('VALUE', ([, value]) => value),
+  leftColumn('SETTING', ([name]) => name),
+  leftColumn('VALUE', ([, value]) => value),
 ]
 
 /** The partition columns for a queue's group. Its workers own no partitions and commit no offsets. */
 const QUEUE_COLUMNS: readonly Column<GroupPartitionDescription>[] = [
-  left('QUEUE', ({ topic }) => topic),
-  right('PARTITION', ({ partition }) => partition),
-  right('FIRST UNFINISHED', ({ committedOffset }) => committedOffset ?? '?'),
-  right('END', ({ visibleEnd }) => visibleEnd ?? '?'),
-  right('LAG', ({ lagRecords }) => (lagRecords === null ? '?' : formatCount(lagRecords))),
-  right('BEHIND', ({ lagMs }) => (lagMs === null ? '?' : formatDuration(lagMs))),
+  leftColumn('QUEUE', ({ topic }) => topic),
+  rightColumn('PARTITION', ({ partition }) => partition),
+  rightColumn('FIRST UNFINISHED', ({ committedOffset }) => committedOffset ?? '?'),
+  rightColumn('END', ({ visibleEnd }) => visibleEnd ?? '?'),
+  rightColumn('LAG', ({ lagRecords }) => (lagRecords === null ? '?' : formatCount(lagRecords))),
+  rightColumn('BEHIND', ({ lagMs }) => (lagMs === null ? '?' : formatDuration(lagMs))),
 ]
 
 /** @param nowMs wall time, used for the age of commits. */
@@ -49,14 +49,14 @@ export function partitionColumns(
 ): readonly Column<GroupPartitionDescription>[] {
   if (workerCount !== undefined) return QUEUE_COLUMNS
   return [
-    left('TOPIC', ({ topic }) => topic),
-    right('PARTITION', ({ partition }) => partition),
-    left('OWNER', ({ ownerMemberId }) => (ownerMemberId === null ? 'none' : ownerName(ownerMemberId, members))),
-    right('COMMITTED', ({ committedOffset }) => committedOffset ?? '-'),
-    right('END', ({ visibleEnd }) => visibleEnd ?? '?'),
-    right('LAG', (each) => (each.lagRecords === null ? unknownLag(each) : formatCount(each.lagRecords))),
-    right('BEHIND', (each) => (each.lagMs === null ? unknownLag(each) : formatDuration(each.lagMs))),
-    right('LAST COMMIT', ({ committedAtMs }) =>
+    leftColumn('TOPIC', ({ topic }) => topic),
+    rightColumn('PARTITION', ({ partition }) => partition),
+    leftColumn('OWNER', ({ ownerMemberId }) => (ownerMemberId === null ? 'none' : ownerName(ownerMemberId, members))),
+    rightColumn('COMMITTED', ({ committedOffset }) => committedOffset ?? '-'),
+    rightColumn('END', ({ visibleEnd }) => visibleEnd ?? '?'),
+    rightColumn('LAG', (each) => (each.lagRecords === null ? unknownLag(each) : formatCount(each.lagRecords))),
+    rightColumn('BEHIND', (each) => (each.lagMs === null ? unknownLag(each) : formatDuration(each.lagMs))),
+    rightColumn('LAST COMMIT', ({ committedAtMs }) =>
       committedAtMs === null || committedAtMs < 0 ? '-' : `${formatDuration(Math.max(0, nowMs - committedAtMs))} ago`,
     ),
   ]
@@ -64,23 +64,23 @@ export function partitionColumns(
 
 /**
  * @param nowMs wall time.
- * @param extra additional header lines.
+ * @param extraHeaderLines additional header lines.
  */
 export function renderGroup(
   group: GroupDescription,
   nowMs: number,
-  extra: readonly (readonly [string, string])[] = [],
+  extraHeaderLines: readonly (readonly [string, string])[] = [],
 ): string {
   const { groupId, state, groupEpoch, assignor, coordinator, members, workerCount, partitions, reasons } = group
   const head = renderPairs([
     ['group', groupId],
     ['state', state],
-    ['type', typeOf(group)],
+    ['type', formatGroupType(group)],
     ...(workerCount === undefined ? [['epoch', `${groupEpoch}, assignor ${assignor || 'none'}`] as const] : []),
     ['coordinator', coordinator === null ? 'none' : `broker ${coordinator.brokerId} (${formatAddress(coordinator)})`],
     workerCount === undefined ? ['members', String(members.length)] : ['workers', String(workerCount)],
     ['lag', lagText(totalLag(partitions))],
-    ...extra,
+    ...extraHeaderLines,
   ])
   const reasonList =
     reasons.length === 0 ? '' : `\nblocked by:\n${reasons.map((each) => `  ${escapeLine(each)}\n`).join('')}`
@@ -92,7 +92,10 @@ export function renderGroup(
 }
 
 /** Formats the group type: `consumer`, or `consumer, classic` if the members assign the partitions themselves. */
-export function typeOf({ protocolType, isClassic }: Pick<GroupDescription, 'protocolType' | 'isClassic'>): string {
+export function formatGroupType({
+  protocolType,
+  isClassic,
+}: Pick<GroupDescription, 'protocolType' | 'isClassic'>): string {
   return isClassic ? `${protocolType || '-'}, classic` : protocolType
 }
 
@@ -105,14 +108,14 @@ export function lagText({ lagRecords, lagMs, uncommittedCount, unknownCount }: L
   return `${counted(lagRecords, 'record')}${time}${uncommitted}${unknown}`
 }
 
-/** `-` without a committed offset, `?` if the end of the partition is unknown. */
+/** The placeholder for a missing lag: `-` without a committed offset, `?` if the end of the partition is unknown. */
 function unknownLag({ committedOffset }: GroupPartitionDescription): string {
   return committedOffset === null ? '-' : '?'
 }
 
 const SHORT_ID_LENGTH = 8
 
-/** The instance id, or the shortest unique prefix of the member id. */
+/** The instance id, or else the shortest unique prefix of the member id with at least `SHORT_ID_LENGTH` characters. */
 function ownerName(ownerId: string, members: readonly GroupMemberDescription[]): string {
   const { instanceId = '' } = members.find(({ memberId }) => memberId === ownerId) ?? {}
   if (instanceId !== '') return instanceId

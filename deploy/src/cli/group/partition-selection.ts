@@ -10,17 +10,18 @@ export interface TopicSelection {
   readonly partitions: ReadonlySet<number> | null
 }
 
-/** Parses the values of `--topic`; partitions of a topic that is named several times add up. Errors: `USAGE`. */
+/** Parses the values of `--topic`. If a topic is named several times, its partitions are merged. Errors: `USAGE`. */
 export function parseTopicSelections(texts: readonly string[]): TopicSelection[] {
-  const found = new Map<string, Set<number> | null>()
+  const partitionsByTopic = new Map<string, Set<number> | null>()
   for (const text of texts) {
     const [topic = '', list, ...rest] = text.split(':')
     if (topic === '' || rest.length > 0) throw invalidSelection(text)
-    const before = found.get(topic)
-    if (list === undefined) found.set(topic, null)
-    else if (before !== null) found.set(topic, new Set([...(before ?? []), ...parsePartitions(list, text)]))
+    const previous = partitionsByTopic.get(topic)
+    if (list === undefined) partitionsByTopic.set(topic, null)
+    else if (previous !== null)
+      partitionsByTopic.set(topic, new Set([...(previous ?? []), ...parsePartitions(list, text)]))
   }
-  return [...found].map(([topic, partitions]) => ({ topic, partitions }))
+  return [...partitionsByTopic].map(([topic, partitions]) => ({ topic, partitions }))
 }
 
 export function isSelected(selections: readonly TopicSelection[], topicPartition: TopicPartition): boolean {
@@ -30,7 +31,7 @@ export function isSelected(selections: readonly TopicSelection[], topicPartition
   )
 }
 
-/** `0-3,5` for [5, 0, 1, 2, 3]. */
+/** Formats partitions as sorted ranges: [5, 0, 1, 2, 3] becomes `0-3,5`. */
 export function formatPartitions(partitions: readonly number[]): string {
   const sorted = [...partitions].sort((a, b) => a - b)
   const ranges: [number, number][] = []
@@ -42,16 +43,17 @@ export function formatPartitions(partitions: readonly number[]): string {
   return ranges.map(([first, last]) => (first === last ? String(first) : `${first}-${last}`)).join(',')
 }
 
-export function byTopic(topicPartitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
-  const found = new Map<string, number[]>()
-  for (const { topic, partition } of topicPartitions) found.set(topic, [...(found.get(topic) ?? []), partition])
-  return [...found].map(([topic, partitions]) => ({ topic, partitions }))
+export function groupByTopic(topicPartitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
+  const partitionsByTopic = new Map<string, number[]>()
+  for (const { topic, partition } of topicPartitions)
+    partitionsByTopic.set(topic, [...(partitionsByTopic.get(topic) ?? []), partition])
+  return [...partitionsByTopic].map(([topic, partitions]) => ({ topic, partitions }))
 }
 
 /** Formats partitions as `flights:0-2 access:1`, or `-` if there are none. */
 export function formatTopicPartitions(topicPartitions: readonly TopicPartition[]): string {
   return (
-    byTopic(topicPartitions)
+    groupByTopic(topicPartitions)
       .map(({ topic, partitions }) => `${topic}:${formatPartitions(partitions)}`)
       .join(' ') || '-'
   )

@@ -8,9 +8,9 @@ import { confirm } from '../confirm.ts'
 import { choosePartitions } from '../consume/read-plan.ts'
 import { printDone } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
-import { type Column, left, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import { noSuchGroup } from './find-group.ts'
-import { byTopic, parseTopicSelections } from './partition-selection.ts'
+import { groupByTopic, parseTopicSelections } from './partition-selection.ts'
 import { parseSeekTarget, seekTimeText } from './seek-target.ts'
 
 type Selection = NonNullable<OffsetReset['partitions']>
@@ -36,7 +36,7 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
       }),
     )
     const plan = await admin.resetOffsets(groupId, { to, partitions, dryRun: true })
-    if (plan.length === 0) throw await nothingToMove(admin, groupId)
+    if (plan.length === 0) throw await nothingToMoveError(admin, groupId)
     const moves = plan.filter(({ fromOffset, toOffset }) => fromOffset !== toOffset)
     if (output === 'table') writeOutput(renderResets(plan))
     throwIfAnyFailed(plan, 'nothing was moved')
@@ -50,12 +50,12 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
     }
     const warning = `This moves ${counted(moves.length, 'offset')} of group ${groupId}${seekTimeText(to)}.`
     await confirm({ warning, name: groupId, declinedMessage: 'nothing was moved' }, options.yes === true)
-    const done = await admin.resetOffsets(groupId, { to, partitions: byTopic(moves) })
-    throwIfAnyFailed(done, 'the others were moved')
+    const applied = await admin.resetOffsets(groupId, { to, partitions: groupByTopic(moves) })
+    throwIfAnyFailed(applied, 'the others were moved')
     // The end of a partition may have grown since the offsets were shown.
-    if (output === 'table' && differ(done, moves)) writeOutput(renderResets(done))
-    const data = { moved: true, groupId, resets: done.map(resetAsJson) }
-    printDone(`moved ${counted(done.length, 'offset')} of group ${groupId}${seekTimeText(to)}`, data, output)
+    if (output === 'table' && targetOffsetsDiffer(applied, moves)) writeOutput(renderResets(applied))
+    const data = { moved: true, groupId, resets: applied.map(resetAsJson) }
+    printDone(`moved ${counted(applied.length, 'offset')} of group ${groupId}${seekTimeText(to)}`, data, output)
   })
 }
 
@@ -65,11 +65,11 @@ function resetAsJson({ topic, partition, fromOffset, toOffset }: OffsetResetResu
 
 function renderResets(resets: readonly OffsetResetResult[]): string {
   const columns: readonly Column<OffsetResetResult>[] = [
-    left('TOPIC', ({ topic }) => topic),
-    right('PARTITION', ({ partition }) => partition),
-    right('FROM', ({ fromOffset }) => fromOffset ?? '-'),
-    right('TO', ({ toOffset, error }) => error?.code ?? String(toOffset)),
-    right('CHANGE', changeText),
+    leftColumn('TOPIC', ({ topic }) => topic),
+    rightColumn('PARTITION', ({ partition }) => partition),
+    rightColumn('FROM', ({ fromOffset }) => fromOffset ?? '-'),
+    rightColumn('TO', ({ toOffset, error }) => error?.code ?? String(toOffset)),
+    rightColumn('CHANGE', changeText),
   ]
   return renderTable(columns, resets)
 }
@@ -91,14 +91,14 @@ function throwIfAnyFailed(resets: readonly OffsetResetResult[], consequence: str
   throw new StratalogError(code, text, { hint: `${hint} Choose the others with --topic.`, cause: first.error })
 }
 
-async function nothingToMove(admin: AdminClient, groupId: string): Promise<Error> {
+async function nothingToMoveError(admin: AdminClient, groupId: string): Promise<Error> {
   const { groups } = await admin.listGroups()
   if (!groups.some((group) => group.groupId === groupId)) return await noSuchGroup(admin, groupId)
   const text = `group ${groupId} has no committed offsets`
   return usageError(text, 'select topics with --topic')
 }
 
-function differ(done: readonly OffsetResetResult[], shown: readonly OffsetResetResult[]): boolean {
+function targetOffsetsDiffer(applied: readonly OffsetResetResult[], shown: readonly OffsetResetResult[]): boolean {
   const expected = new Map(shown.map((each) => [`${each.topic}-${each.partition}`, each.toOffset]))
-  return done.some(({ topic, partition, toOffset }) => expected.get(`${topic}-${partition}`) !== toOffset)
+  return applied.some(({ topic, partition, toOffset }) => expected.get(`${topic}-${partition}`) !== toOffset)
 }

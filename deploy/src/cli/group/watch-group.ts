@@ -14,7 +14,7 @@ interface Snapshot {
   readonly atMs: number
 }
 
-/** Resolves when the signal is aborted. Errors: those that are not retriable, such as GROUP_ID_NOT_FOUND. */
+/** Shows the group until the signal is aborted. Rejects on a non-retriable error, such as GROUP_ID_NOT_FOUND. */
 export async function watchGroup(
   { admin }: Client,
   groupId: string,
@@ -27,13 +27,13 @@ export async function watchGroup(
     try {
       const group = await withGroupSuggestion(admin, groupId, () => admin.describeGroup(groupId, { signal }))
       const snapshot = { group, atMs: performance.now() }
-      if (output === 'table') screen.draw(pageOf(snapshot, last, null))
+      if (output === 'table') screen.draw(renderPage(snapshot, last, null))
       else writeOutput(`${JSON.stringify(group)}\n`)
       last = snapshot
     } catch (error) {
       if (signal.aborted) return
       if (!isStratalogError(error) || !error.retriable) throw error
-      if (output === 'table') screen.draw(last === null ? `${errorText(error)}\n` : pageOf(last, null, error))
+      if (output === 'table') screen.draw(last === null ? `${errorText(error)}\n` : renderPage(last, null, error))
     }
     try {
       await delay(intervalMs, signal)
@@ -43,7 +43,7 @@ export async function watchGroup(
   }
 }
 
-function pageOf(snapshot: Snapshot, before: Snapshot | null, error: StratalogError | null): string {
+function renderPage(snapshot: Snapshot, before: Snapshot | null, error: StratalogError | null): string {
   const rate = before === null ? '-' : `${formatCount(commitRate(before, snapshot))} records/s committed`
   const pairs: [string, string][] = [['progress', error === null ? rate : errorText(error)]]
   return renderGroup(snapshot.group, Date.now(), pairs)

@@ -33,11 +33,11 @@ export class InputLedger {
   add(inputIndex: number, lineNumber: number): void {
     const last = this.#ranges.at(-1)
     const recordNumber = this.#recordCount++
-    const follows =
+    const continuesLastRange =
       last !== undefined &&
       last.inputIndex === inputIndex &&
       lineNumber - last.lineNumber === recordNumber - last.recordNumber
-    if (!follows) this.#ranges.push({ inputIndex, lineNumber, recordNumber })
+    if (!continuesLastRange) this.#ranges.push({ inputIndex, lineNumber, recordNumber })
   }
 
   /** Returns the input line of the last of the first `recordCount` records; `null` if `recordCount` is 0. */
@@ -51,7 +51,7 @@ export class InputLedger {
 
   /** Frees the ranges before record number `recordCount`: `positionOf` will not be called for them again. */
   releaseBefore(recordCount: number): void {
-    const kept = this.#ranges.findLastIndex((each) => each.recordNumber < recordCount)
-    if (kept > 0) this.#ranges = this.#ranges.slice(kept)
+    const firstKeptIndex = this.#ranges.findLastIndex((each) => each.recordNumber < recordCount)
+    if (firstKeptIndex > 0) this.#ranges = this.#ranges.slice(firstKeptIndex)
   }
 }

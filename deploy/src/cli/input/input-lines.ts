@@ -27,6 +27,7 @@ const BINARY_ENCODING_HINT = 'add --encoding binary if this is intended'
 
 export class InputLines implements LineLocation {
   readonly #options: InputLinesOptions
+  /** The first bytes of the input, buffered until the encoding can be detected. */
   #head: Buffer = Buffer.alloc(0)
   #splitter: LineSplitter | null = null
   /** Converts a line to UTF-8; `null` = lines are not changed. */
@@ -61,21 +62,21 @@ export class InputLines implements LineLocation {
     if (this.#splitter === null) {
       this.#head = this.#head.length === 0 ? chunk : Buffer.concat([this.#head, chunk])
       if (isPartOfMark(this.#head)) return
-      bytes = this.#begin()
+      bytes = this.#detectEncoding()
     }
     yield* this.#lines(bytes)
   }
 
   /** The last line if it does not end with a newline. Errors: as `push`. */
   *end(): Generator<Buffer, void, undefined> {
-    if (this.#splitter === null) yield* this.#lines(this.#begin())
+    if (this.#splitter === null) yield* this.#lines(this.#detectEncoding())
     const last = this.#splitter?.end() ?? null
     if (last === null) return
     if (this.#toUtf8 !== null) return yield* this.#textLines(last)
     this.#lineNumber++
     if (this.#lineNumber === 1 && last.includes(CARRIAGE_RETURN))
-      this.#warnOfReturns('is the only line and contains carriage returns')
-    yield this.#checked(last)
+      this.#warnOfCarriageReturn('is the only line and contains carriage returns')
+    yield this.#warnIfSuspicious(last)
   }
 
   *#lines(bytes: Buffer): Generator<Buffer, void, undefined> {
@@ -83,16 +84,16 @@ export class InputLines implements LineLocation {
       if (this.#toUtf8 !== null) yield* this.#textLines(line)
       else {
         this.#lineNumber++
-        yield this.#checked(line)
+        yield this.#warnIfSuspicious(line)
       }
     }
   }
 
   /**
-   * Chooses the encoding.
+   * Chooses the encoding, and creates the line splitter and the converter for it.
    * @returns the first bytes without the byte order mark.
    */
-  #begin(): Buffer {
+  #detectEncoding(): Buffer {
     const { encoding: choice, isText, source, lineBytesMax } = this.#options
     const encoding = encodingOf(this.#head, choice, isText, source)
     const tooLong = (): Error =>
@@ -102,7 +103,7 @@ export class InputLines implements LineLocation {
         'each line is one record: check the line endings',
       )
     this.#splitter = new LineSplitter(lineBytesMax, tooLong, NEWLINES[encoding.name])
-    this.#toUtf8 = this.#converter(encoding)
+    this.#toUtf8 = this.#createConverter(encoding)
     return this.#head.subarray(encoding.markBytes)
   }
 
@@ -110,7 +111,7 @@ export class InputLines implements LineLocation {
     return { source: this.source, lineNumber: this.#lineNumber + 1 }
   }
 
-  #converter({ name }: InputEncoding): ((line: Buffer) => Buffer) | null {
+  #createConverter({ name }: InputEncoding): ((line: Buffer) => Buffer) | null {
     if (name === 'bytes') return null
     const invalidEncodingError = (): Error =>
       invalidLine(this.#nextLocation, `is not ${name}`, 'specify its encoding, such as --encoding windows-1252')
@@ -145,9 +146,9 @@ export class InputLines implements LineLocation {
   }
 
   /** Returns the line unchanged, and warns if it looks like text in another encoding. */
-  #checked(line: Buffer): Buffer {
+  #warnIfSuspicious(line: Buffer): Buffer {
     if (this.#mayWarnOfCarriageReturn && line.at(-1) === CARRIAGE_RETURN)
-      this.#warnOfReturns('ends with a carriage return')
+      this.#warnOfCarriageReturn('ends with a carriage return')
     if (this.#mayWarnOfInvalidUtf8 && !isUtf8(line)) {
       this.#mayWarnOfInvalidUtf8 = false
       const hint = `name the encoding if it is text, such as --encoding windows-1252; ${BINARY_ENCODING_HINT}`
@@ -160,13 +161,13 @@ export class InputLines implements LineLocation {
     return line
   }
 
-  #warnOfReturns(what: string): void {
+  #warnOfCarriageReturn(complaint: string): void {
     if (!this.#mayWarnOfCarriageReturn) return
     this.#mayWarnOfCarriageReturn = false
     const hint = `add --encoding utf-8 to treat it as a line ending, as in Windows files; ${BINARY_ENCODING_HINT}`
     this.#options.onWarning({
       code: 'CARRIAGE_RETURN',
-      message: `${lineText(this)} ${what}, stored as part of the record`,
+      message: `${lineText(this)} ${complaint}, stored as part of the record`,
       hint,
     })
   }

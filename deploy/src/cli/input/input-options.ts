@@ -1,6 +1,6 @@
 /** The options with which `produce` and `queue put` read their input. */
 import { usageError } from '../command-error.ts'
-import { type InputHeader, type InputShape, isJsonInput, type LineLocation } from './input-record.ts'
+import { type InputHeader, type InputRules, isJsonInput, type LineLocation } from './input-record.ts'
 
 /** The longest line, and the largest record. */
 export const RECORD_BYTES_MAX: number = 48 * 1024 * 1024
@@ -17,8 +17,8 @@ export interface InputOptions {
   readonly header?: readonly string[]
 }
 
-/** Errors: `USAGE` for options that contradict each other. */
-export function readShape(options: InputOptions & { readonly partition?: number }): InputShape {
+/** Builds the rules for converting lines to records. Errors: `USAGE` for options that contradict each other. */
+export function inputRulesFromOptions(options: InputOptions & { readonly partition?: number }): InputRules {
   const { format, keySeparator, keyField, partition } = options
   if (keySeparator !== undefined && format === 'jsonl') {
     throw usageError(
@@ -30,7 +30,7 @@ export function readShape(options: InputOptions & { readonly partition?: number 
     throw usageError('--key-separator and --key-field cannot be used together', 'choose one of them')
   }
   if (keySeparator === '') throw usageError('--key-separator is empty', 'give the text between key and value')
-  const shape: InputShape = {
+  const shape: InputRules = {
     format,
     keySeparator: keySeparator === undefined ? null : Buffer.from(keySeparator),
     keyField: keyField ?? null,

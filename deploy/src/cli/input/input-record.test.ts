@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type InputRecord, type InputShape, readInputRecord } from './input-record.ts'
+import { type InputRecord, type InputRules, readInputRecord } from './input-record.ts'
 
-const LINES: InputShape = { format: 'lines', keySeparator: null, keyField: null, headers: [], partition: undefined }
-const JSONL: InputShape = { ...LINES, format: 'jsonl' }
+const LINES: InputRules = { format: 'lines', keySeparator: null, keyField: null, headers: [], partition: undefined }
+const JSONL: InputRules = { ...LINES, format: 'jsonl' }
 
-function read(line: Buffer | string, shape: InputShape, lineNumber = 1): InputRecord {
+function read(line: Buffer | string, shape: InputRules, lineNumber = 1): InputRecord {
   const record = readInputRecord(Buffer.from(line), { source: null, lineNumber }, shape)
   assert.ok(record !== null, 'it is a record')
   return record
@@ -99,7 +99,7 @@ test('JSON that becomes a key or a value keeps its source text', () => {
 })
 
 test('the key may be a field of a value that consume has printed as text', () => {
-  const shape: InputShape = { ...JSONL, keyField: 'id' }
+  const shape: InputRules = { ...JSONL, keyField: 'id' }
   const { key, value } = read('{"topic":"t","offset":5,"key":null,"value":"{\\"id\\":1.10}"}', shape)
   assert.deepEqual([String(key), String(value)], ['1.10', '{"id":1.10}'])
   assert.throws(() => read('{"value":"text"}', shape), /the value is not a JSON object/)

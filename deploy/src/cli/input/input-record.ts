@@ -12,7 +12,7 @@ export interface InputHeader {
   readonly value: Buffer | null
 }
 
-/** The producer chooses fields that are `undefined`. */
+/** A record read from the input. If `timestamp` or `partition` is `undefined`, the producer chooses it. */
 export interface InputRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
@@ -22,7 +22,7 @@ export interface InputRecord {
 }
 
 /** Rules for converting lines to records. */
-export interface InputShape {
+export interface InputRules {
   readonly format: 'lines' | 'jsonl'
   /** The separator between key and value in the format `lines`; `null` if lines have no key. */
   readonly keySeparator: Buffer | null
@@ -52,19 +52,19 @@ const JSONL_FIELDS: readonly string[] = [...RECORD_FIELDS, 'topic', 'offset', 'l
 
 const LONE_SURROGATE = /\p{Surrogate}/u
 
-export function isJsonInput(shape: InputShape): boolean {
-  return shape.format === 'jsonl' || shape.keyField !== null
+export function isJsonInput(rules: InputRules): boolean {
+  return rules.format === 'jsonl' || rules.keyField !== null
 }
 
 /** Returns `null` for an empty line in JSON or keyed input. Errors: `INPUT_INVALID` naming the line. */
-export function readInputRecord(line: Buffer, location: LineLocation, shape: InputShape): InputRecord | null {
-  if (shape.format === 'lines' && shape.keyField === null) return plainRecord(line, location, shape)
+export function readInputRecord(line: Buffer, location: LineLocation, rules: InputRules): InputRecord | null {
+  if (rules.format === 'lines' && rules.keyField === null) return plainRecord(line, location, rules)
   const text = line.toString()
   if (text.trim() === '') return null
-  return shape.format === 'lines' ? keyedRecord(line, text, location, shape) : jsonRecord(text, location, shape)
+  return rules.format === 'lines' ? keyedRecord(line, text, location, rules) : jsonRecord(text, location, rules)
 }
 
-function plainRecord(line: Buffer, location: LineLocation, { headers, partition, keySeparator }: InputShape) {
+function plainRecord(line: Buffer, location: LineLocation, { headers, partition, keySeparator }: InputRules) {
   if (keySeparator === null) return { key: null, value: line, headers, timestamp: undefined, partition }
   const at = line.indexOf(keySeparator)
   if (at === -1) {
@@ -75,35 +75,35 @@ function plainRecord(line: Buffer, location: LineLocation, { headers, partition,
   return { key: line.subarray(0, at), value, headers, timestamp: undefined, partition }
 }
 
-function keyedRecord(line: Buffer, text: string, location: LineLocation, shape: InputShape): InputRecord {
+function keyedRecord(line: Buffer, text: string, location: LineLocation, rules: InputRules): InputRecord {
   checkJson(text, location)
-  const key = keyOf(membersOf(text, location, 'it'), shape.keyField ?? '', location)
-  return { key, value: line, headers: shape.headers, timestamp: undefined, partition: shape.partition }
+  const key = keyOf(membersOf(text, location, 'it'), rules.keyField ?? '', location)
+  return { key, value: line, headers: rules.headers, timestamp: undefined, partition: rules.partition }
 }
 
-function jsonRecord(text: string, location: LineLocation, shape: InputShape): InputRecord {
+function jsonRecord(text: string, location: LineLocation, rules: InputRules): InputRecord {
   checkJson(text, location)
   const fields = fieldsOf(text, location, 'it')
   for (const name of fields.keys()) {
-    if (JSONL_FIELDS.includes(name) || shape.ignoredFields?.includes(name)) continue
+    if (JSONL_FIELDS.includes(name) || rules.ignoredFields?.includes(name)) continue
     const nearest = nearestName(name, JSONL_FIELDS)
-    const meant = nearest === null ? '' : `; did you mean ${JSON.stringify(nearest)}?`
-    throw invalidLine(location, `has the unknown field ${JSON.stringify(name)}${meant}`)
+    const suggestion = nearest === null ? '' : `; did you mean ${JSON.stringify(nearest)}?`
+    throw invalidLine(location, `has the unknown field ${JSON.stringify(name)}${suggestion}`)
   }
   if (!fields.has('value') && !fields.has('valueBase64')) {
     throw invalidLine(location, 'has no field "value"; a tombstone is written as "value": null')
   }
   const value = readBytes(fields, 'value', location)
   const key =
-    shape.keyField === null
+    rules.keyField === null
       ? readBytes(fields, 'key', location)
-      : keyOf(valueMembers(value, location), shape.keyField, location)
+      : keyOf(valueMembers(value, location), rules.keyField, location)
   return {
     key,
     value,
-    headers: [...shape.headers, ...readHeaders(fields.get('headers') ?? 'null', location)],
+    headers: [...rules.headers, ...readHeaders(fields.get('headers') ?? 'null', location)],
     timestamp: readInteger(fields, 'timestamp', Number.MAX_SAFE_INTEGER, location),
-    partition: readInteger(fields, 'partition', 2 ** 31 - 1, location) ?? shape.partition,
+    partition: readInteger(fields, 'partition', 2 ** 31 - 1, location) ?? rules.partition,
   }
 }
 
@@ -130,13 +130,13 @@ function readBytes(fields: Fields, name: string, location: LineLocation): Buffer
 function bytesOf(text: string, name: string, location: LineLocation): Buffer | null {
   if (text === 'null') return null
   if (!text.startsWith('"')) return Buffer.from(text)
-  const content = textOf(text)
+  const content = parseJsonString(text)
   if (!LONE_SURROGATE.test(content)) return Buffer.from(content)
   throw invalidLine(location, `has a ${name} with an unpaired surrogate, which UTF-8 cannot encode`)
 }
 
 function readBase64(text: string, name: string, location: LineLocation): Buffer {
-  const encoded = text.startsWith('"') ? textOf(text) : '?'
+  const encoded = text.startsWith('"') ? parseJsonString(text) : '?'
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(encoded) || encoded.length % 4 !== 0) {
     throw invalidLine(location, `has a ${name} that is not base64 text`)
   }
@@ -154,7 +154,7 @@ function readHeaders(text: string, location: LineLocation): InputHeader[] {
     const header = fieldsOf(item, location, 'a header')
     const key = header.get('key') ?? ''
     if (!key.startsWith('"')) throw invalidLine(location, 'has a header without a string "key"')
-    return { key: textOf(key), value: readBytes(header, 'value', location) }
+    return { key: parseJsonString(key), value: readBytes(header, 'value', location) }
   })
 }
 
@@ -189,21 +189,21 @@ function childrenOf(text: string): readonly JsonMember[] {
 }
 
 /** Errors: `INPUT_INVALID` if the text is not an object, or has a field twice. */
-function fieldsOf(text: string, location: LineLocation, what: string): Fields {
+function fieldsOf(text: string, location: LineLocation, subject: string): Fields {
   const fields = new Map<string, string>()
-  for (const member of membersOf(text, location, what)) {
+  for (const member of membersOf(text, location, subject)) {
     if (fields.has(member.name)) throw invalidLine(location, `has the field ${JSON.stringify(member.name)} twice`)
     fields.set(member.name, member.text)
   }
   return fields
 }
 
-function membersOf(text: string, location: LineLocation, what: string): JsonMember[] {
+function membersOf(text: string, location: LineLocation, subject: string): JsonMember[] {
   if (text.trimStart().startsWith('{')) return jsonMembers(text)
-  throw invalidLine(location, `is refused because ${what} is not a JSON object`)
+  throw invalidLine(location, `is refused because ${subject} is not a JSON object`)
 }
 
-function textOf(text: string): string {
+function parseJsonString(text: string): string {
   return text.includes('\\') ? String(JSON.parse(text)) : text.slice(1, -1)
 }
 
@@ -216,8 +216,8 @@ function checkJson(text: string, location: LineLocation): void {
 }
 
 /**
- * `INPUT_INVALID` for a line.
- * @param complaint follows the line number.
+ * Creates an `INPUT_INVALID` error for a line.
+ * @param complaint the part of the message after the line number, such as `is not JSON`.
  */
 export function invalidLine(location: LineLocation, complaint: string, hint = 'fix the line'): CommandError {
   return new CommandError('INPUT_INVALID', `${lineText(location)} ${complaint}`, hint)

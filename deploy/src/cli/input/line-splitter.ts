@@ -11,14 +11,14 @@ export class LineSplitter {
   readonly #lineBytesMax: number
   readonly #tooLongError: () => Error
   readonly #newline: Buffer
-  #pieces: Buffer[] = []
+  #pendingPieces: Buffer[] = []
   #pendingBytes = 0
   /** First byte of a two-byte character that continues in the next chunk. */
   #splitCharacterByte: Buffer | null = null
 
   /**
    * @param tooLongError creates the error for a line longer than `lineBytesMax`.
-   * @param newline in the input's encoding, so two bytes for UTF-16.
+   * @param newline the newline in the input's encoding, which is two bytes in UTF-16.
    */
   constructor(lineBytesMax: number, tooLongError: () => Error, newline: Buffer = NEWLINE) {
     this.#lineBytesMax = lineBytesMax
@@ -30,25 +30,25 @@ export class LineSplitter {
   *push(bytes: Buffer): Generator<Buffer, void, undefined> {
     const chunk = this.#newline.length === 1 ? bytes : this.#wholeCharacters(bytes)
     let start = 0
-    for (let end = this.#find(chunk, 0); end !== -1; end = this.#find(chunk, start)) {
+    for (let end = this.#findNewline(chunk, 0); end !== -1; end = this.#findNewline(chunk, start)) {
       const tail = chunk.subarray(start, end)
       start = end + this.#newline.length
-      yield this.#complete(tail)
+      yield this.#completeLine(tail)
     }
     if (start === chunk.length) return
     this.#pendingBytes += chunk.length - start
     this.#checkLength(this.#pendingBytes)
-    this.#pieces.push(chunk.subarray(start))
+    this.#pendingPieces.push(chunk.subarray(start))
   }
 
   /** The last line if it does not end with a newline, else `null`. */
   end(): Buffer | null {
-    const half = this.#splitCharacterByte ?? Buffer.alloc(0)
+    const danglingByte = this.#splitCharacterByte ?? Buffer.alloc(0)
     this.#splitCharacterByte = null
-    return this.#pieces.length === 0 && half.length === 0 ? null : this.#complete(half)
+    return this.#pendingPieces.length === 0 && danglingByte.length === 0 ? null : this.#completeLine(danglingByte)
   }
 
-  #find(chunk: Buffer, from: number): number {
+  #findNewline(chunk: Buffer, from: number): number {
     const width = this.#newline.length
     let at = chunk.indexOf(this.#newline, from)
     // In UTF-16, a match at an odd position spans two characters and is not a newline.
@@ -63,11 +63,11 @@ export class LineSplitter {
     return chunk.subarray(0, length)
   }
 
-  #complete(tail: Buffer): Buffer {
+  #completeLine(tail: Buffer): Buffer {
     this.#checkLength(this.#pendingBytes + tail.length)
-    if (this.#pieces.length === 0) return tail
-    const line = Buffer.concat([...this.#pieces, tail])
-    this.#pieces = []
+    if (this.#pendingPieces.length === 0) return tail
+    const line = Buffer.concat([...this.#pendingPieces, tail])
+    this.#pendingPieces = []
     this.#pendingBytes = 0
     return line
   }

@@ -52,6 +52,7 @@ export function isPartOfMark(head: Buffer): boolean {
 }
 
 /**
+ * Determines the encoding of an input.
  * @param head the first bytes of the input.
  * @param isText whether the input must be text, as JSON must.
  * Errors: `INPUT_INVALID` if the byte order mark contradicts the choice, or if the input looks like UTF-16 without one.
@@ -86,9 +87,9 @@ function unmarkedUtf16(head: Buffer): string | null {
   if (length < SAMPLE_BYTES_MIN) return null
   const zeros = [0, 0] as [number, number]
   for (let at = 0; at < length; at++) if (head[at] === 0) zeros[at & 1 ? 1 : 0]++
-  const enough = (length / 2) * LATIN_FRACTION_MIN
-  if (zeros[0] === 0 && zeros[1] >= enough) return 'utf-16le'
-  return zeros[1] === 0 && zeros[0] >= enough ? 'utf-16be' : null
+  const zeroCountMin = (length / 2) * LATIN_FRACTION_MIN
+  if (zeros[0] === 0 && zeros[1] >= zeroCountMin) return 'utf-16le'
+  return zeros[1] === 0 && zeros[0] >= zeroCountMin ? 'utf-16be' : null
 }
 
 function invalid(message: string, hint: string): CommandError {

@@ -17,12 +17,12 @@ export function parseTimestamp(text: string): number | null {
   if (/^\d+$/.test(text)) return Number(text) <= DATE_MS_MAX ? Number(text) : null
   const [, year, month, day, hour = '0', minute = '0', second = '0', fraction = '', zone] = ISO_TIME.exec(text) ?? []
   if (year === undefined) return null
-  const fields = [year, month, day, hour, minute, second].map(Number) as Fields
+  const fields = [year, month, day, hour, minute, second].map(Number) as DateTimeFields
   if (fields[3] > 23 || fields[4] > 59 || fields[5] > 59) return null
   const utcMs = utcOf(fields)
   // Rejects a day that the month does not have, which Date would roll over into the next month.
   if (new Date(utcMs).getUTCDate() !== fields[2] || fields[1] < 1 || fields[1] > 12) return null
-  const wholeMs = zone === undefined ? localOf(fields) : utcMs - zoneMs(zone)
+  const wholeMs = zone === undefined ? localOf(fields) : utcMs - zoneOffsetMs(zone)
   const timestampMs = wholeMs + Number(fraction.padEnd(3, '0').slice(0, 3))
   return timestampMs >= 0 ? timestampMs : null
 }
@@ -32,22 +32,22 @@ export function formatTimestamp(timestampMs: number): string {
   const offsetMinutes = -new Date(timestampMs).getTimezoneOffset()
   const local = new Date(timestampMs + offsetMinutes * MINUTE_MS)
   if (Number.isNaN(local.getTime())) return `${timestampMs} ms`
-  const size = Math.abs(offsetMinutes)
-  const zone = `${offsetMinutes < 0 ? '-' : '+'}${twoDigits(Math.floor(size / 60))}:${twoDigits(size % 60)}`
+  const absoluteOffsetMinutes = Math.abs(offsetMinutes)
+  const zone = `${offsetMinutes < 0 ? '-' : '+'}${twoDigits(Math.floor(absoluteOffsetMinutes / 60))}:${twoDigits(absoluteOffsetMinutes % 60)}`
   return `${local.toISOString().replace(/(\.000)?Z$/, '')}${offsetMinutes === 0 ? 'Z' : zone}`
 }
 
-type Fields = [number, number, number, number, number, number]
+type DateTimeFields = [number, number, number, number, number, number]
 
-function utcOf([year, month, day, hour, minute, second]: Fields): number {
+function utcOf([year, month, day, hour, minute, second]: DateTimeFields): number {
   return Date.UTC(year, month - 1, day, hour, minute, second)
 }
 
-function localOf([year, month, day, hour, minute, second]: Fields): number {
+function localOf([year, month, day, hour, minute, second]: DateTimeFields): number {
   return new Date(year, month - 1, day, hour, minute, second).getTime()
 }
 
-function zoneMs(zone: string): number {
+function zoneOffsetMs(zone: string): number {
   if (zone.toUpperCase() === 'Z') return 0
   const [, sign, hours, minutes = '0'] = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone) ?? []
   return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * MINUTE_MS

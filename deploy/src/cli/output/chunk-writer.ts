@@ -11,8 +11,8 @@ const CHUNK_BYTES = 256 * 1024
 export class ChunkWriter {
   readonly #stream: Writable
   #chunk = Buffer.allocUnsafe(CHUNK_BYTES)
-  #used = 0
-  #full = false
+  #usedBytes = 0
+  #isStreamFull = false
   /** Chunks given to the stream and not written yet. */
   #pendingCount = 0
   #error: Error | null = null
@@ -23,27 +23,27 @@ export class ChunkWriter {
   }
 
   /**
-   * Copies `bytes`.
-   * @returns whether the stream is full: then await `drain()`.
+   * Appends a copy of `bytes`.
+   * @returns true if the stream is full, in which case the caller should await `drain()`.
    */
   appendBytes(bytes: Uint8Array): boolean {
-    if (bytes.length > CHUNK_BYTES - this.#used) {
+    if (bytes.length > CHUNK_BYTES - this.#usedBytes) {
       this.flush()
       if (bytes.length > CHUNK_BYTES) {
         this.#write(Buffer.from(bytes))
-        return this.#full
+        return this.#isStreamFull
       }
     }
-    this.#chunk.set(bytes, this.#used)
-    this.#used += bytes.length
-    return this.#full
+    this.#chunk.set(bytes, this.#usedBytes)
+    this.#usedBytes += bytes.length
+    return this.#isStreamFull
   }
 
   /** @returns as `appendBytes`. */
   appendByte(byte: number): boolean {
-    if (this.#used === CHUNK_BYTES) this.flush()
-    this.#chunk[this.#used++] = byte
-    return this.#full
+    if (this.#usedBytes === CHUNK_BYTES) this.flush()
+    this.#chunk[this.#usedBytes++] = byte
+    return this.#isStreamFull
   }
 
   /**
@@ -51,31 +51,31 @@ export class ChunkWriter {
    * @returns as `appendBytes`.
    */
   appendText(text: string): boolean {
-    if (text.length * 3 > CHUNK_BYTES - this.#used) return this.appendBytes(Buffer.from(text))
-    this.#used += this.#chunk.write(text, this.#used)
-    return this.#full
+    if (text.length * 3 > CHUNK_BYTES - this.#usedBytes) return this.appendBytes(Buffer.from(text))
+    this.#usedBytes += this.#chunk.write(text, this.#usedBytes)
+    return this.#isStreamFull
   }
 
   /** Writes the current chunk to the stream. */
   flush(): void {
-    if (this.#used === 0) return
-    const chunk = this.#chunk.subarray(0, this.#used)
+    if (this.#usedBytes === 0) return
+    const chunk = this.#chunk.subarray(0, this.#usedBytes)
     this.#chunk = Buffer.allocUnsafe(CHUNK_BYTES)
-    this.#used = 0
+    this.#usedBytes = 0
     this.#write(chunk)
   }
 
   /** Resolves when the stream accepts more data. Rejects with the stream's error. */
   async drain(signal?: AbortSignal): Promise<void> {
-    // The drain event may have fired while there was no listener, for example during `written`.
-    if (this.#full && this.#stream.writableNeedDrain) {
+    // The drain event may have fired while there was no listener, for example during `flushAndWait`.
+    if (this.#isStreamFull && this.#stream.writableNeedDrain) {
       await once(this.#stream, 'drain', signal === undefined ? {} : { signal })
     }
-    this.#full = false
+    this.#isStreamFull = false
   }
 
   /** Resolves when the stream has written everything. Rejects with the stream's error, such as EPIPE. */
-  async written(): Promise<void> {
+  async flushAndWait(): Promise<void> {
     this.flush()
     while (this.#pendingCount > 0) {
       await new Promise<void>((resolve) => {
@@ -92,6 +92,6 @@ export class ChunkWriter {
       this.#error ??= error ?? null
       if (this.#pendingCount === 0) this.#onWritten()
     })
-    if (!acceptsMore) this.#full = true
+    if (!acceptsMore) this.#isStreamFull = true
   }
 }

@@ -4,17 +4,17 @@
  * If the reader closes the pipe (`| head`), the command exits without an error. A full disk is an error. Servers keep
  * running in both cases.
  */
-let end: () => void = () => process.exit()
+let closeHandler: () => void = () => process.exit()
 let isServer = false
 
 /**
- * Called by the CLI's entry point.
+ * Installs the error listeners on standard output and standard error. Called by the CLI's entry point.
  * @param fail reports the write error and exits.
  */
 export function exitOnOutputError(fail: (error: NodeJS.ErrnoException) => void): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (isServer) return
-    if (error.code === 'EPIPE') end()
+    if (error.code === 'EPIPE') closeHandler()
     else fail(error)
   })
   // Errors on standard error cannot be reported anywhere.
@@ -31,9 +31,9 @@ export function ignoreOutputErrors(): void {
  * @returns a function that undoes this.
  */
 export function onOutputClosed(listener: () => void): () => void {
-  const before = end
-  end = listener
+  const previousHandler = closeHandler
+  closeHandler = listener
   return () => {
-    end = before
+    closeHandler = previousHandler
   }
 }

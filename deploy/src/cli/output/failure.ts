@@ -54,7 +54,7 @@ export function describeFailure(thrown: unknown): Failure {
   }
 }
 
-/** Ends with a newline. */
+/** Formats a failure for standard error. The result ends with a newline. */
 export function renderFailure(failure: Failure, format: OutputFormat): string {
   const message = shortText(failure.message, MESSAGE_LENGTH_MAX)
   if (format !== 'table') {

@@ -30,7 +30,7 @@ export class LiveScreen implements Disposable {
     const screen = this.#screen
     if (screen.isTTY === true) {
       const begin = this.#isFirst ? `${HIDE_CURSOR}${CLEAR_SCREEN}` : ''
-      const lines = fit(page, screen).map((line) => `${line}${CLEAR_TO_LINE_END}\n`)
+      const lines = cropToScreen(page, screen).map((line) => `${line}${CLEAR_TO_LINE_END}\n`)
       screen.write(`${begin}${HOME}${lines.join('')}${CLEAR_TO_SCREEN_END}`)
     } else {
       screen.write(this.#isFirst ? page : `\n${page}`)
@@ -44,7 +44,7 @@ export class LiveScreen implements Disposable {
 }
 
 /** Cuts the page to the terminal; the last row stays free for the cursor. */
-function fit(page: string, { rows, columns }: Screen): string[] {
+function cropToScreen(page: string, { rows, columns }: Screen): string[] {
   const lines = page.trimEnd().split('\n')
   const cut = columns === undefined ? lines : lines.map((line) => line.slice(0, columns))
   if (rows === undefined || cut.length < rows) return cut

@@ -20,7 +20,7 @@ export async function printLongListing<Row>(
   { rows, columns, data }: LongListing<Row>,
   { count, output }: { readonly count: number; readonly output: OutputFormat },
 ): Promise<void> {
-  const json = (row: Row): string => escapeControls(JSON.stringify(data(row)))
+  const toJsonText = (row: Row): string => escapeControls(JSON.stringify(data(row)))
   const cells: (string | number)[][] = []
   let printedCount = 0
   let hasMore = false
@@ -28,14 +28,17 @@ export async function printLongListing<Row>(
     hasMore = printedCount === count
     if (hasMore) break
     if (output === 'table') cells.push(columns.map(({ cell }) => cell(row)))
-    else if (output === 'jsonl') await writeRecordData(`${json(row)}\n`)
-    else await writeRecordData(`${printedCount === 0 ? '[' : ','}\n  ${json(row)}`)
+    else if (output === 'jsonl') await writeRecordData(`${toJsonText(row)}\n`)
+    else await writeRecordData(`${printedCount === 0 ? '[' : ','}\n  ${toJsonText(row)}`)
     printedCount++
   }
   if (output === 'json') writeOutput(printedCount === 0 ? '[]\n' : '\n]\n')
   if (output === 'table') {
-    const byIndex = columns.map((column, index) => ({ ...column, cell: (row: (string | number)[]) => row[index]! }))
-    writeOutput(renderTable(byIndex, cells))
+    const columnsOverCells = columns.map((column, index) => ({
+      ...column,
+      cell: (row: (string | number)[]) => row[index]!,
+    }))
+    writeOutput(renderTable(columnsOverCells, cells))
   }
   if (hasMore) {
     printWarning({ code: 'TRUNCATED', message: `only the first ${count} are listed`, hint: 'raise --count' }, output)

@@ -5,10 +5,10 @@ import { formatCount, StratalogError } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 import { ChunkWriter } from './chunk-writer.ts'
 import { describeFailure, renderFailure } from './failure.ts'
-import { produceLine } from './progress.ts'
+import { formatProduceProgress } from './progress.ts'
 import { formatBytes, formatDuration, formatRate } from './quantity.ts'
 import { type PrintableRecord, recordFormat } from './record-format.ts'
-import { type Column, left, renderPairs, renderTable, right } from './table.ts'
+import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from './table.ts'
 
 const RECORD: PrintableRecord = {
   topic: 'flights',
@@ -79,7 +79,7 @@ test('the chunk writer does not wait for a stream that has already drained', { t
   stream.resume()
   const out = new ChunkWriter(stream)
   out.appendBytes(Buffer.alloc(2048))
-  await out.written()
+  await out.flushAndWait()
   assert.equal(out.appendByte(1), true)
   await out.drain()
   assert.equal(out.appendByte(1), false)
@@ -91,8 +91,8 @@ test('tables align and end lines without spaces', () => {
     { name: 'x', size: 12345 },
   ]
   const columns: readonly Column<(typeof rows)[number]>[] = [
-    left('NAME', ({ name }) => name),
-    right('SIZE', ({ size }) => size),
+    leftColumn('NAME', ({ name }) => name),
+    rightColumn('SIZE', ({ size }) => size),
   ]
   const table = renderTable(columns, rows)
   assert.equal(table, 'NAME      SIZE\nflights      5\nx        12345\n')
@@ -114,8 +114,8 @@ test('quantities', () => {
   assert.equal(formatRate(1000, 1024, 500), '2,000 records/s, 2.0 KiB/s')
   const progress = { recordCount: 10, bytes: 512, totalBytes: 1024, acknowledgedCount: 4 }
   const line = 'read 10 records, 512 B of 1.0 KiB (50 %), 10 records/s, 512 B/s; 4 acknowledged'
-  assert.equal(produceLine(progress, 1000), line)
-  assert.equal(produceLine({ ...progress, totalBytes: null }, 1000), line.replace(' of 1.0 KiB (50 %)', ''))
+  assert.equal(formatProduceProgress(progress, 1000), line)
+  assert.equal(formatProduceProgress({ ...progress, totalBytes: null }, 1000), line.replace(' of 1.0 KiB (50 %)', ''))
 })
 
 test('failures name code, message and hint, and become JSON for scripts', () => {
@@ -147,7 +147,7 @@ test('records are escaped on a terminal only, and a template keeps its own escap
 })
 
 test('a table cell cannot forge a row or move the cursor', () => {
-  const table = renderTable([left<string>('NAME', (name) => name), left('N', () => 1)], ['a\nb\u001b[1A'])
+  const table = renderTable([leftColumn<string>('NAME', (name) => name), leftColumn('N', () => 1)], ['a\nb\u001b[1A'])
   assert.equal(table, 'NAME               N\na\\u000ab\\u001b[1A  1\n')
 })
 
@@ -162,7 +162,7 @@ test('a failed batch is reported with the code of its first error, not as a defe
 })
 
 test('a very long cell does not widen the other rows of a table', () => {
-  const columns = [left<string>('ID', (id) => id), left<string>('STATE', () => 'empty')]
+  const columns = [leftColumn<string>('ID', (id) => id), leftColumn<string>('STATE', () => 'empty')]
   const [, long, short] = renderTable(columns, ['x'.repeat(300), 'ab']).split('\n')
   assert.deepEqual([long, short], [`${'x'.repeat(300)}  empty`, 'ab  empty'])
 })

@@ -15,11 +15,11 @@ export function printListing<Row>(
   format: OutputFormat,
   data: (row: Row) => unknown = (row) => row,
 ): void {
-  printAll(rows.map(data), () => renderTable(columns, rows), format)
+  printList(rows.map(data), () => renderTable(columns, rows), format)
 }
 
 /** Prints a list, as text or as JSON. */
-export function printAll(data: readonly unknown[], render: () => string, format: OutputFormat): void {
+export function printList(data: readonly unknown[], render: () => string, format: OutputFormat): void {
   if (format === 'jsonl') writeOutput(data.map((each) => `${JSON.stringify(each)}\n`).join(''))
   else printDocument(data, render, format)
 }

@@ -45,7 +45,7 @@ export class ProgressLine {
   }
 }
 
-/** `totalBytes` is `null` for standard input. */
+/** The progress of `stratalog produce`. `totalBytes` is `null` for standard input. */
 export interface ProduceProgress {
   readonly recordCount: number
   readonly bytes: number
@@ -54,7 +54,7 @@ export interface ProduceProgress {
   readonly acknowledgedCount: number
 }
 
-export function produceLine(progress: ProduceProgress, elapsedMs: number): string {
+export function formatProduceProgress(progress: ProduceProgress, elapsedMs: number): string {
   const { recordCount, bytes, totalBytes, acknowledgedCount } = progress
   const totalText = totalBytes
     ? ` of ${formatBytes(totalBytes)} (${Math.min(100, Math.floor((100 * bytes) / totalBytes))} %)`

@@ -23,13 +23,13 @@ export function formatDuration(durationMs: number): string {
   if (durationMs < 999.5) return `${Math.round(durationMs)} ms`
   if (durationMs < 59_950) return `${(durationMs / 1000).toFixed(1)} s`
   const wholeMs = Math.round(durationMs / 1000) * 1000
-  const part = (unitMs: number, ofMs: number): number => Math.floor((wholeMs % ofMs) / unitMs)
+  const part = (unitMs: number, largerUnitMs: number): number => Math.floor((wholeMs % largerUnitMs) / unitMs)
   if (wholeMs < HOUR_MS) return `${part(MINUTE_MS, HOUR_MS)} min ${part(1000, MINUTE_MS)} s`
   if (wholeMs < DAY_MS) return `${part(HOUR_MS, DAY_MS)} h ${part(MINUTE_MS, HOUR_MS)} min`
   return `${Math.floor(wholeMs / DAY_MS)} d ${part(HOUR_MS, DAY_MS)} h`
 }
 
-/** `12,345 records/s, 1.2 MiB/s`; an empty run counts as one millisecond. */
+/** Formats throughput as `12,345 records/s, 1.2 MiB/s`. A duration below 1 ms counts as 1 ms. */
 export function formatRate(recordCount: number, bytes: number, durationMs: number): string {
   const seconds = Math.max(durationMs, 1) / 1000
   return `${formatCount(recordCount / seconds)} records/s, ${formatBytes(bytes / seconds)}/s`

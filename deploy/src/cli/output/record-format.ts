@@ -1,7 +1,7 @@
 /**
  * Formats of `stratalog consume`: `raw` (the value and a newline), `json` (one object per line, as
  * `produce --format jsonl` reads it) and templates with kcat's placeholders. Keys and values are written unchanged,
- * except on a terminal. In JSON, binary ones are base64.
+ * except on a terminal. In JSON, binary keys and values are base64.
  */
 
 import { bytesAsJson } from '@stratalog/proto'
@@ -29,9 +29,10 @@ export type RecordFormat = (record: PrintableRecord, out: ChunkWriter) => boolea
 const NEWLINE = 0x0a
 
 /**
+ * Returns the record writer for a value of `--format`.
  * Errors: `USAGE` for a template that has no placeholder or an unknown one.
  * @param text `raw`, `json` or a template.
- * @param isTerminal whether to escape control characters in records. The template's own are never escaped.
+ * @param isTerminal whether to escape control characters in records. The template's text is never escaped.
  */
 export function recordFormat(text: string, isTerminal: boolean = process.stdout.isTTY): RecordFormat {
   if (text === 'json') return isTerminal ? writeEscapedJson : writeJson
@@ -53,7 +54,7 @@ function writeEscapedJson(record: PrintableRecord, out: ChunkWriter): boolean {
   return out.appendText(`${escapeControls(JSON.stringify(recordAsJson(record)))}\n`)
 }
 
-/** `keyBase64` and `valueBase64` hold binary data. */
+/** Converts a record to JSON. A binary key or value goes into `keyBase64` or `valueBase64`. */
 function recordAsJson(record: PrintableRecord): Record<string, unknown> {
   return { topic: record.topic, partition: record.partition, ...contentAsJson(record) }
 }
@@ -115,13 +116,14 @@ function templateFormat(template: string, isTerminal: boolean): RecordFormat {
 }
 
 function parseTemplate(template: string): (string | ((record: PrintableRecord) => string | Buffer))[] {
-  const known = 'raw, json, or a template of %t topic %p partition %o offset %k key %v value %T timestamp %h headers'
+  const validFormats =
+    'raw, json, or a template of %t topic %p partition %o offset %k key %v value %T timestamp %h headers'
   if (!template.includes('%'))
-    throw usageError(`invalid value ${JSON.stringify(template)} for --format`, `use ${known}`)
+    throw usageError(`invalid value ${JSON.stringify(template)} for --format`, `use ${validFormats}`)
   return [...template.matchAll(/%(.?)|\\x([0-9a-fA-F]{2})|\\(.)|[^%\\]+|\\/gs)].map(([text, letter, hex, escaped]) => {
     if (letter !== undefined) {
       const piece = PLACEHOLDERS[letter]
-      if (piece === undefined) throw usageError(`--format has the unknown letter %${letter}`, `use ${known}`)
+      if (piece === undefined) throw usageError(`--format has the unknown letter %${letter}`, `use ${validFormats}`)
       return piece
     }
     if (hex !== undefined) return String.fromCharCode(Number.parseInt(hex, 16))

@@ -15,12 +15,12 @@ export interface Column<Row> {
   cell(row: Row): string | number
 }
 
-export function left<Row>(title: string, cell: (row: Row) => string | number): Column<Row> {
+export function leftColumn<Row>(title: string, cell: (row: Row) => string | number): Column<Row> {
   return { title, align: 'left', cell }
 }
 
 /** A right-aligned column, for numbers. */
-export function right<Row>(title: string, cell: (row: Row) => string | number): Column<Row> {
+export function rightColumn<Row>(title: string, cell: (row: Row) => string | number): Column<Row> {
   return { title, align: 'right', cell }
 }
 
@@ -43,7 +43,7 @@ export function renderPairs(pairs: readonly (readonly [string, string])[]): stri
 function render(alignments: readonly ('left' | 'right')[], values: readonly (readonly string[])[]): string {
   const rows = values.map((row) => row.map(escapeLine))
   const widthOf = (cell: string): number => (cell.length > ALIGNED_LENGTH_MAX ? 0 : stringWidth(cell))
-  const widths = alignments.map((_, column) => rows.reduce((most, row) => Math.max(most, widthOf(row[column]!)), 0))
+  const widths = alignments.map((_, column) => rows.reduce((widest, row) => Math.max(widest, widthOf(row[column]!)), 0))
   return rows
     .map((row) => {
       const cells = row.map((cell, column) => {

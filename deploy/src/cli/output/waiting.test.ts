@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
-import { listed, type Obstacle, type PendingChange, waitUntilDone } from './waiting.ts'
+import { formatNameList, type Obstacle, type PendingChange, waitUntilDone } from './waiting.ts'
 
 const TIMES = { pollMs: 1, explainMs: 5, blockedTimeoutMs: 60 }
 /** For waits that must succeed, also on a busy machine. */
@@ -67,6 +67,6 @@ test('a wait tolerates briefly unresponsive brokers, but fails if that persists'
 })
 
 test('long lists are cut', () => {
-  assert.equal(listed(['a', 'b']), 'a, b')
-  assert.equal(listed(['a', 'b', 'c', 'd', 'e', 'f', 'g']), 'a, b, c, d, e and 2 more')
+  assert.equal(formatNameList(['a', 'b']), 'a, b')
+  assert.equal(formatNameList(['a', 'b', 'c', 'd', 'e', 'f', 'g']), 'a, b, c, d, e and 2 more')
 })

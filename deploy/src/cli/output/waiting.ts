@@ -11,7 +11,7 @@ import { writeDiagnostic } from './standard-streams.ts'
 
 /** Why a change is not complete yet. */
 export interface Obstacle {
-  /** A clause without a full stop. */
+  /** The reason as a clause without a full stop, for use inside a message. */
   readonly reason: string
   /** The action that an operator must take; `null` if the cluster completes the change automatically. */
   readonly hint: string | null
@@ -20,7 +20,7 @@ export interface Obstacle {
 export interface PendingChange<Result> {
   /** The result; `null` while the change is not complete. */
   poll(): Promise<Result | null>
-  /** Called less often than `poll`, so it may cost more. */
+  /** Reports why the change is not complete. It is called less often than `poll`, so it may be more expensive. */
   explain(): Promise<Obstacle>
 }
 
@@ -36,7 +36,7 @@ export interface WaitTimes {
   readonly blockedTimeoutMs: number
 }
 
-const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, blockedTimeoutMs: 15_000 }
+const DEFAULT_TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, blockedTimeoutMs: 15_000 }
 
 /**
  * Polls until the change is complete.
@@ -46,17 +46,17 @@ const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, blockedTimeoutMs: 15_0
 export async function waitUntilDone<Result extends object>(
   change: PendingChange<Result>,
   log: (line: string) => void = (line) => writeDiagnostic(`${line}\n`),
-  times: WaitTimes = TIMES,
+  times: WaitTimes = DEFAULT_TIMES,
 ): Promise<Result> {
   let explainAtMs = performance.now() + times.explainMs
   let stuckSinceMs: number | null = null
   let lastReason = ''
   for (;;) {
-    const seen = await change.poll().catch(asNoResponse)
-    if (seen !== null && !(seen instanceof NoResponse)) return seen
+    const pollResult = await change.poll().catch(asNoResponse)
+    if (pollResult !== null && !(pollResult instanceof NoResponse)) return pollResult
     const nowMs = performance.now()
-    if (nowMs >= explainAtMs || seen !== null) {
-      const obstacle = seen ?? (await change.explain().catch(asNoResponse))
+    if (nowMs >= explainAtMs || pollResult !== null) {
+      const obstacle = pollResult ?? (await change.explain().catch(asNoResponse))
       if (obstacle.hint === null) stuckSinceMs = null
       else stuckSinceMs ??= nowMs
       if (stuckSinceMs !== null && nowMs - stuckSinceMs >= times.blockedTimeoutMs) throw errorOf(obstacle)
@@ -92,10 +92,10 @@ function errorOf(obstacle: Obstacle): Error {
   return new CommandError('BLOCKED', obstacle.reason, obstacle.hint ?? '', EXIT_STATUS.unhealthy)
 }
 
-const NAMED_COUNT_MAX = 5
+const LISTED_NAMES_MAX = 5
 
 /** Lists the first names, followed by the number of remaining ones. */
-export function listed(names: readonly string[]): string {
-  const shown = names.slice(0, NAMED_COUNT_MAX).join(', ')
-  return names.length > NAMED_COUNT_MAX ? `${shown} and ${names.length - NAMED_COUNT_MAX} more` : shown
+export function formatNameList(names: readonly string[]): string {
+  const shown = names.slice(0, LISTED_NAMES_MAX).join(', ')
+  return names.length > LISTED_NAMES_MAX ? `${shown} and ${names.length - LISTED_NAMES_MAX} more` : shown
 }

@@ -19,7 +19,7 @@ export function printWarning({ code, message, hint }: Warning, format: OutputFor
 }
 
 /**
- * Prints the resolved times, because a time without a zone is local.
+ * Prints how the time options were interpreted, so that the user sees which time zone was assumed.
  * @param times such as `--from is 2026-01-31T00:00:00+09:00`; `null` for a position that is not a time.
  */
 export function printTimes(

@@ -1,25 +1,25 @@
 /** The subcommands of `stratalog partition`. */
 import { formatAddress, type LeaderDescription, type PartitionDescription } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { printAll, printDone, printListing } from '../output/printer.ts'
+import { printDone, printList, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
-import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
 import { waitUntilDone } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'
 import { pendingMove } from './partition-waits.ts'
-import { inSync, REPLICA_COLUMNS } from './replica-table.ts'
+import { inSyncBrokerIds, REPLICA_COLUMNS } from './replica-table.ts'
 
 const PARTITION_COLUMNS: readonly Column<PartitionDescription>[] = [
-  left('TOPIC', ({ topic }) => topic),
-  right('PARTITION', ({ partition }) => partition),
-  right('LEADER', ({ leaderId }) => leaderId ?? 'none'),
-  right('EPOCH', ({ leaderEpoch }) => leaderEpoch),
-  left('REPLICAS', ({ replicas }) => replicas.map(({ brokerId }) => brokerId).join(',')),
-  left('IN SYNC', ({ replicas }) => inSync(replicas).join(',') || 'none'),
-  left('MOVING TO', ({ targetReplicas }) => targetReplicas.join(',') || '-'),
-  right('END', ({ visibleEnd }) => visibleEnd ?? '?'),
-  right('SIZE', ({ logBytes }) => formatBytes(logBytes)),
-  left('STATE', ({ problems }) => problems.join(', ') || 'ok'),
+  leftColumn('TOPIC', ({ topic }) => topic),
+  rightColumn('PARTITION', ({ partition }) => partition),
+  rightColumn('LEADER', ({ leaderId }) => leaderId ?? 'none'),
+  rightColumn('EPOCH', ({ leaderEpoch }) => leaderEpoch),
+  leftColumn('REPLICAS', ({ replicas }) => replicas.map(({ brokerId }) => brokerId).join(',')),
+  leftColumn('IN SYNC', ({ replicas }) => inSyncBrokerIds(replicas).join(',') || 'none'),
+  leftColumn('MOVING TO', ({ targetReplicas }) => targetReplicas.join(',') || '-'),
+  rightColumn('END', ({ visibleEnd }) => visibleEnd ?? '?'),
+  rightColumn('SIZE', ({ logBytes }) => formatBytes(logBytes)),
+  leftColumn('STATE', ({ problems }) => problems.join(', ') || 'ok'),
 ]
 
 export async function listPartitions(
@@ -33,16 +33,17 @@ export async function listPartitions(
   printListing(rows, PARTITION_COLUMNS, output)
 }
 
-/** @param number `undefined` = all partitions of the topic. */
+/** Prints the details of one partition, or of all partitions of the topic if `partitionIndex` is undefined. */
 export async function showPartitions(
   topic: string,
-  number: number | undefined,
+  partitionIndex: number | undefined,
   options: ClusterOptions,
 ): Promise<void> {
   const described = await withClient(options, ({ admin }) => admin.describePartitions({ topics: [topic] }))
-  const shown = number === undefined ? described : described.filter(({ partition }) => partition === number)
-  if (number !== undefined && shown.length === 0) throw noSuchPartition(topic, number, described.length)
-  printAll(shown, () => shown.map(renderPartition).join('\n'), options.output)
+  const shown =
+    partitionIndex === undefined ? described : described.filter(({ partition }) => partition === partitionIndex)
+  if (partitionIndex !== undefined && shown.length === 0) throw noSuchPartition(topic, partitionIndex, described.length)
+  printList(shown, () => shown.map(renderPartition).join('\n'), options.output)
 }
 
 export async function movePartition(
@@ -64,9 +65,11 @@ export async function movePartition(
       placement = { replicas: placed, targetReplicas: [] }
     }
     const moving = placement.targetReplicas.length > 0
-    const now = placement.replicas.join(',')
+    const currentReplicas = placement.replicas.join(',')
     const progress = `see its progress with: stratalog partition status ${topic} ${partition}`
-    const sentence = moving ? `${name} is moving from ${now} to ${target}; ${progress}` : `${name} is on ${now}`
+    const sentence = moving
+      ? `${name} is moving from ${currentReplicas} to ${target}; ${progress}`
+      : `${name} is on ${currentReplicas}`
     printDone(sentence, { moving, topic, partition, ...placement }, output)
   })
 }
@@ -88,12 +91,15 @@ export async function transferLeader(
 }
 
 function renderPartition(partition: PartitionDescription): string {
-  const { topic, partition: number, leaderEpoch, targetReplicas, problems, replicas } = partition
+  const { topic, partition: partitionIndex, leaderEpoch, targetReplicas, problems, replicas } = partition
   const head = renderPairs([
-    ['partition', `${topic}-${number}`],
+    ['partition', `${topic}-${partitionIndex}`],
     ['leader', `${leaderText(partition)}, epoch ${leaderEpoch}`],
-    ['in sync', `${inSync(replicas).join(',') || 'none'} of ${replicas.map(({ brokerId }) => brokerId).join(',')}`],
-    ['moving to', targetReplicas.length === 0 ? '-' : `${targetReplicas.join(',')} (${moveText(partition)})`],
+    [
+      'in sync',
+      `${inSyncBrokerIds(replicas).join(',') || 'none'} of ${replicas.map(({ brokerId }) => brokerId).join(',')}`,
+    ],
+    ['moving to', targetReplicas.length === 0 ? '-' : `${targetReplicas.join(',')} (${moveProgressText(partition)})`],
     ['records', `${partition.logStartOffset ?? '?'} to ${partition.visibleEnd ?? '?'} (exclusive)`],
     ['size', `${formatBytes(partition.logBytes)} in ${partition.segmentCount} segments at the leader`],
     ['state', problems.join(', ') || 'ok'],
@@ -101,7 +107,7 @@ function renderPartition(partition: PartitionDescription): string {
   return `${head}${renderTable(REPLICA_COLUMNS, replicas)}`
 }
 
-function moveText({ replicas, targetReplicas, highWatermark }: PartitionDescription): string {
+function moveProgressText({ replicas, targetReplicas, highWatermark }: PartitionDescription): string {
   const behind = replicas.filter(({ brokerId, caughtUp }) => targetReplicas.includes(brokerId) && !caughtUp)
   if (behind.length === 0) return 'all new replicas are caught up'
   const parts = behind.map(({ brokerId, lagOffsets }) => {

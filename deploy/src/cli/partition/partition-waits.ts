@@ -4,54 +4,54 @@ import type { Obstacle, PendingChange } from '../output/waiting.ts'
 import { noSuchPartition } from './no-such-partition.ts'
 
 /**
- * Waits until the replicas are on the brokers `to`.
- * @returns their ids, the preferred leader first.
+ * Creates the wait condition for a move. It is complete when the replicas are on the brokers listed in `to`.
+ * Its result is the broker ids of the replicas, with the preferred leader first.
  */
 export function pendingMove(
   admin: AdminClient,
   { topic, partition, to }: { readonly topic: string; readonly partition: number; readonly to: readonly number[] },
 ): PendingChange<{ readonly replicas: number[] }> {
-  const find = async (): Promise<PartitionDescription> => {
+  const describePartition = async (): Promise<PartitionDescription> => {
     const described = await admin.describePartitions({ topics: [topic] })
-    const found = described.find((each) => each.partition === partition)
-    if (found === undefined) throw noSuchPartition(topic, partition, described.length)
-    return found
+    const description = described.find((each) => each.partition === partition)
+    if (description === undefined) throw noSuchPartition(topic, partition, described.length)
+    return description
   }
   return {
     poll: async () => {
-      const { replicas, targetReplicas } = await find()
+      const { replicas, targetReplicas } = await describePartition()
       const placed = replicas.map(({ brokerId }) => brokerId)
       return targetReplicas.length === 0 && sameBrokers(placed, to) ? { replicas: placed } : null
     },
-    explain: async () => whyNotMoved(await find(), to),
+    explain: async () => whyNotMoved(await describePartition(), to),
   }
 }
 
-function whyNotMoved(found: PartitionDescription, to: readonly number[]): Obstacle {
-  const { replicas, targetReplicas, leaderId, highWatermark } = found
-  const name = `${found.topic}-${found.partition}`
-  const now = replicas.map(({ brokerId }) => brokerId).join(',')
+function whyNotMoved(description: PartitionDescription, to: readonly number[]): Obstacle {
+  const { replicas, targetReplicas, leaderId, highWatermark } = description
+  const name = `${description.topic}-${description.partition}`
+  const currentReplicas = replicas.map(({ brokerId }) => brokerId).join(',')
   if (!sameBrokers(targetReplicas, to)) {
-    const reason = `${name} is on ${now} and is not moving to ${to.join(',')}: the move was cancelled or changed`
+    const reason = `${name} is on ${currentReplicas} and is not moving to ${to.join(',')}: the move was cancelled or changed`
     return { reason, hint: 'run the command again to move it' }
   }
   if (leaderId === null) {
-    const hint = `start enough of the brokers ${now}: the move then continues automatically`
+    const hint = `start enough of the brokers ${currentReplicas}: the move then continues automatically`
     return { reason: `${name} has no leader: no majority of its replicas is up`, hint }
   }
   const behind = replicas.filter(({ brokerId, caughtUp }) => to.includes(brokerId) && !caughtUp)
-  const absent = behind.filter(({ live }) => !live).map(({ brokerId }) => brokerId)
-  if (absent.length > 0) {
+  const offlineBrokerIds = behind.filter(({ live }) => !live).map(({ brokerId }) => brokerId)
+  if (offlineBrokerIds.length > 0) {
     const hint = `start it: the move then continues automatically; \`stratalog partition move-cancel\` cancels it`
     return {
-      reason: `${name} needs a replica on broker ${absent.join(', ')}, which has not begun or cannot be reached`,
+      reason: `${name} needs a replica on broker ${offlineBrokerIds.join(', ')}, which has not begun or cannot be reached`,
       hint,
     }
   }
-  const lacks = behind.map(
+  const lagTexts = behind.map(
     ({ brokerId, lagOffsets }) => `broker ${brokerId} lacks ${lagOffsets ?? 'some'} of ${highWatermark ?? '?'} offsets`,
   )
-  return { reason: `${name}: ${lacks.join(', ') || 'the old replicas are being removed'}`, hint: null }
+  return { reason: `${name}: ${lagTexts.join(', ') || 'the old replicas are being removed'}`, hint: null }
 }
 
 function sameBrokers(left: readonly number[], right: readonly number[]): boolean {

@@ -7,7 +7,7 @@ import { fileError, usageError } from '../command-error.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 
 const CHUNK_BYTES = 256 * 1024
-/** Standard input in a list of files. */
+/** The path that stands for standard input in a list of files. */
 export const STANDARD_INPUT = '-'
 
 export interface InputSource {
@@ -28,7 +28,7 @@ export async function findInputs(paths: readonly string[]): Promise<InputSource[
   return await Promise.all(named.map(findInput))
 }
 
-/** Throws when `signal` is aborted. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
+/** Yields the input in chunks. Throws when `signal` is aborted. Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
 export async function* readInput({ name }: InputSource, signal: AbortSignal): AsyncGenerator<Buffer, void, undefined> {
   if (name === null && process.stdin.isTTY) writeDiagnostic('type one record per line; end with Ctrl-D\n')
   const stream: Readable = name === null ? process.stdin : createReadStream(name, { highWaterMark: CHUNK_BYTES })

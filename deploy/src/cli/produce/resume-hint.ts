@@ -20,18 +20,20 @@ export function withResumeHint(
   const { inputIndex, lineNumber } = acknowledgedPosition ?? { inputIndex: 0, lineNumber: skipLines }
   const file = inputs[inputIndex]?.name ?? null
   const line = `line ${formatCount(lineNumber)}${inputs.length > 1 ? ` of ${file ?? 'standard input'}` : ''}`
-  const done = acks === 'none' ? 'sent' : 'acknowledged'
-  const isNothing = acknowledgedPosition === null
-  const reached = isNothing ? `nothing is ${done}` : `everything up to ${line} is ${done}`
-  const rest = inputs.slice(inputIndex).map(({ name }) => `--file ${name ?? STANDARD_INPUT} `)
-  const same = inputs.length > 1 ? rest.join('') : 'the same input and '
-  const resume = lineNumber === 0 ? 'start again' : `resume with ${same}--skip-lines ${lineNumber}`
+  const deliveryVerb = acks === 'none' ? 'sent' : 'acknowledged'
+  const isNothingAcknowledged = acknowledgedPosition === null
+  const progressText = isNothingAcknowledged
+    ? `nothing is ${deliveryVerb}`
+    : `everything up to ${line} is ${deliveryVerb}`
+  const remainingFileOptions = inputs.slice(inputIndex).map(({ name }) => `--file ${name ?? STANDARD_INPUT} `)
+  const inputText = inputs.length > 1 ? remainingFileOptions.join('') : 'the same input and '
+  const resume = lineNumber === 0 ? 'start again' : `resume with ${inputText}--skip-lines ${lineNumber}`
   const hint = error.hint === '' ? resume : `${error.hint.replace(/\.$/, '')}; ${resume}`
   const details = { ...metadata, acknowledgedLine: String(lineNumber), ...(file === null ? {} : { file }) }
   const text =
     code === 'INTERRUPTED'
-      ? `${message} after ${line}: ${isNothing ? reached : `everything up to there is ${done}`}`
-      : `${message}; ${reached}`
+      ? `${message} after ${line}: ${isNothingAcknowledged ? progressText : `everything up to there is ${deliveryVerb}`}`
+      : `${message}; ${progressText}`
   if (error instanceof CommandError) return new CommandError(error.code, text, hint, error.exitStatus, details)
   return new StratalogError(error.code, text, { cause: error, hint, metadata: details })
 }

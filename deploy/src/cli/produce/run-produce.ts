@@ -8,9 +8,9 @@ import type { Client } from '@stratalog/client'
 import { counted } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
-import { readShape } from '../input/input-options.ts'
+import { inputRulesFromOptions } from '../input/input-options.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
-import { ProgressLine, produceLine } from '../output/progress.ts'
+import { formatProduceProgress, ProgressLine } from '../output/progress.ts'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
@@ -23,7 +23,7 @@ const PROGRESS_INTERVAL_MS = 200
 
 /** Errors: `INPUT_INVALID` naming the line; the first error of a record; `INTERRUPTED` (status 130) after Ctrl-C. */
 export async function runProduce(topic: string, options: ProduceOptions): Promise<void> {
-  const shape = readShape(options)
+  const shape = inputRulesFromOptions(options)
   checkEncoding(options.encoding)
   const inputs = await findInputs(options.file ?? [])
   const shutdown = new ShutdownSignal()
@@ -51,13 +51,15 @@ export async function runProduce(topic: string, options: ProduceOptions): Promis
 
 /** Shows the progress until the returned function is called. */
 function showProgress(sender: InputSender, inputs: readonly InputSource[]): () => void {
-  const isKnown = inputs.every(({ totalBytes }) => totalBytes !== null)
-  const totalBytes = isKnown ? inputs.reduce((sum, input) => sum + (input.totalBytes ?? 0), 0) : null
+  const areSizesKnown = inputs.every(({ totalBytes }) => totalBytes !== null)
+  const totalBytes = areSizesKnown ? inputs.reduce((sum, input) => sum + (input.totalBytes ?? 0), 0) : null
   const line = new ProgressLine(process.stderr, 'table')
   const startedAtMs = performance.now()
   const timer = setInterval(() => {
     const { recordCount, inputBytes: bytes, acknowledgedCount } = sender
-    line.show(produceLine({ recordCount, bytes, totalBytes, acknowledgedCount }, performance.now() - startedAtMs))
+    line.show(
+      formatProduceProgress({ recordCount, bytes, totalBytes, acknowledgedCount }, performance.now() - startedAtMs),
+    )
   }, PROGRESS_INTERVAL_MS)
   return () => {
     clearInterval(timer)
@@ -84,9 +86,9 @@ function summary(topic: string, sender: InputSender, durationMs: number, options
     const counts = { topic, recordCount, emptyLineCount, inputBytes }
     return `${JSON.stringify({ ...counts, acks: options.acks, durationMs: Math.round(durationMs) })}\n`
   }
-  const how = options.acks === 'none' ? 'sent' : 'acknowledged'
+  const deliveryVerb = options.acks === 'none' ? 'sent' : 'acknowledged'
   const rate = formatRate(recordCount, inputBytes, durationMs)
   const size = `${formatBytes(inputBytes)} of input in ${formatDuration(durationMs)}`
   const empty = emptyLineCount === 0 ? '' : `; skipped ${counted(emptyLineCount, 'empty line')}`
-  return `${how} ${counted(recordCount, 'record')}, ${size} (${rate})${empty}\n`
+  return `${deliveryVerb} ${counted(recordCount, 'record')}, ${size} (${rate})${empty}\n`
 }

@@ -11,13 +11,14 @@ import type { ClusterOptions } from '../cluster/connect.ts'
 import { InputLedger, type InputPosition } from '../input/input-ledger.ts'
 import { InputLines } from '../input/input-lines.ts'
 import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
-import { type InputShape, isJsonInput, lineText, readInputRecord } from '../input/input-record.ts'
+import { type InputRules, isJsonInput, lineText, readInputRecord } from '../input/input-record.ts'
 import { printWarning } from '../output/warning.ts'
 import { type InputSource, readInput } from './input-source.ts'
 
 const LINGER_MS = 5
 /** How long an interrupted or failed command waits for outstanding acknowledgements. */
 const GRACE_MS = 4_000
+/** When the ledger holds more line ranges than this, the acknowledged ranges are released. */
 const LEDGER_SIZE_MAX = 4_096
 
 export interface ProduceOptions extends ClusterOptions, InputOptions {
@@ -30,7 +31,7 @@ export interface ProduceOptions extends ClusterOptions, InputOptions {
 export interface SendRequest {
   readonly topic: string
   readonly options: ProduceOptions
-  readonly shape: InputShape
+  readonly shape: InputRules
   readonly inputs: readonly InputSource[]
   /** Aborted to stop sending. */
   readonly signal: AbortSignal
@@ -75,7 +76,7 @@ export class InputSender {
     return this.#ledger.positionOf(this.#producer.stats().enqueuedAcknowledgedEnd)
   }
 
-  /** Errors: `INPUT_INVALID` naming the line, the first error of a record, and the reason of the signal. */
+  /** Errors: `INPUT_INVALID` naming the line, the first error of a record, and the signal's abort reason. */
   async run(): Promise<void> {
     const { signal } = this.#request
     try {
@@ -111,10 +112,10 @@ export class InputSender {
     }
   }
 
-  async #sendLines(found: Iterable<Buffer>, lines: InputLines, inputIndex: number): Promise<void> {
+  async #sendLines(completeLines: Iterable<Buffer>, lines: InputLines, inputIndex: number): Promise<void> {
     const { topic, shape, options } = this.#request
     const skipLines = inputIndex === 0 ? (options.skipLines ?? 0) : 0
-    for (const line of found) {
+    for (const line of completeLines) {
       if (lines.lineNumber <= skipLines) continue
       const content = readInputRecord(line, lines, shape)
       if (content === null) {
@@ -123,13 +124,13 @@ export class InputSender {
       }
       const record = { topic, ...content }
       // Avoids a promise per line, which would cost more than processing the line.
-      if (!this.#enqueue(record, lines)) await this.#enqueueLater(record, lines)
+      if (!this.#enqueue(record, lines)) await this.#enqueueWhenReady(record, lines)
       this.#ledger.add(inputIndex, lines.lineNumber)
     }
     if (this.#ledger.size > LEDGER_SIZE_MAX) this.#ledger.releaseBefore(this.#producer.stats().enqueuedAcknowledgedEnd)
   }
 
-  async #enqueueLater(record: ProducerRecord, lines: InputLines): Promise<void> {
+  async #enqueueWhenReady(record: ProducerRecord, lines: InputLines): Promise<void> {
     do {
       await this.#producer.ready({ signal: this.#request.signal })
       this.#throwIfFailed()

@@ -4,7 +4,7 @@ import { CommandError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone, printListing } from '../output/printer.ts'
-import { left } from '../output/table.ts'
+import { leftColumn } from '../output/table.ts'
 import { ProfileStore } from './profile-store.ts'
 
 interface ProfileOptions {
@@ -12,7 +12,7 @@ interface ProfileOptions {
 }
 
 export function addProfile(name: string, options: ProfileOptions & AccessOptions & { readonly replace?: true }): void {
-  if (!ProfileStore.isName(name)) {
+  if (!ProfileStore.isValidName(name)) {
     throw usageError(`invalid profile name ${JSON.stringify(name)}`, 'give up to 64 letters, digits, _, - and .')
   }
   const store = new ProfileStore(process.env)
@@ -48,10 +48,10 @@ export function listProfiles({ output }: ProfileOptions): void {
   printListing(
     profiles,
     [
-      left('PROFILE', ({ name }) => name),
-      left('BROKERS', ({ bootstrap }) => bootstrap),
-      left('USER', ({ user }) => user ?? '-'),
-      left('IN USE', (profile) => (profile.inUse ? 'yes' : '')),
+      leftColumn('PROFILE', ({ name }) => name),
+      leftColumn('BROKERS', ({ bootstrap }) => bootstrap),
+      leftColumn('USER', ({ user }) => user ?? '-'),
+      leftColumn('IN USE', (profile) => (profile.inUse ? 'yes' : '')),
     ],
     output,
   )

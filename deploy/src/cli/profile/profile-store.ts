@@ -11,7 +11,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { usageError } from '../command-error.ts'
 
-const NAME = /^[A-Za-z0-9_][\w.-]{0,63}$/
+const NAME_PATTERN = /^[A-Za-z0-9_][\w.-]{0,63}$/
 const EXTENSION = '.env'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -26,8 +26,9 @@ export class ProfileStore {
   /** Errors: `USAGE` if the user has no home directory, as is common in containers. */
   get #directory(): string {
     const { XDG_CONFIG_HOME, APPDATA, HOME } = this.#environment
-    const usual = process.platform === 'win32' && APPDATA ? APPDATA : join(HOME || homeDirectory(), '.config')
-    return join(XDG_CONFIG_HOME || usual, 'stratalog')
+    const defaultConfigHome =
+      process.platform === 'win32' && APPDATA ? APPDATA : join(HOME || homeDirectory(), '.config')
+    return join(XDG_CONFIG_HOME || defaultConfigHome, 'stratalog')
   }
 
   /** Returns the profile names, sorted. */
@@ -43,11 +44,11 @@ export class ProfileStore {
   }
 
   has(name: string): boolean {
-    return NAME.test(name) && this.names().includes(name)
+    return NAME_PATTERN.test(name) && this.names().includes(name)
   }
 
-  static isName(text: string): boolean {
-    return NAME.test(text)
+  static isValidName(text: string): boolean {
+    return NAME_PATTERN.test(text)
   }
 
   pathOf(name: string): string {
@@ -64,7 +65,7 @@ export class ProfileStore {
     }
   }
 
-  /** @param name null for none. */
+  /** Sets the default profile, or clears it if `name` is null. */
   use(name: string | null): void {
     if (name === null) rmSync(join(this.#directory, 'in-use'), { force: true })
     else this.#write(join(this.#directory, 'in-use'), `${name}\n`)
@@ -82,7 +83,7 @@ export class ProfileStore {
 
   #write(path: string, text: string): void {
     mkdirSync(join(this.#directory, 'profiles'), { recursive: true, mode: 0o700 })
-    // An existing file would keep its mode.
+    // Remove the file first, because overwriting it would keep its old permissions.
     rmSync(path, { force: true })
     writeFileSync(path, text, { mode: 0o600, flag: 'wx' })
   }

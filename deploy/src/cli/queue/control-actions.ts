@@ -7,7 +7,7 @@ import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { printWarning } from '../output/warning.ts'
-import { type Binding, bindingText, controlsAsData, rateLimitText, readControls } from './group-controls.ts'
+import { type Binding, bindingText, controlsAsJson, rateLimitText, readControls } from './group-controls.ts'
 import { type QueueOptions, queueExists, withExistingQueue, withQueue } from './open-queue.ts'
 
 interface BindingOptions extends QueueOptions {
@@ -50,7 +50,7 @@ export async function addBinding(name: string, options: BindingOptions): Promise
   })
 }
 
-/** Errors: `NOT_FOUND`. */
+/** Errors: `NOT_FOUND` if the group does not have one of the bindings. */
 export async function removeBinding(name: string, options: BindingOptions & { readonly all?: true }): Promise<void> {
   const removed = options.all ? null : bindingsOf(options)
   await withExistingQueue(name, options, async (queue) => {
@@ -58,12 +58,12 @@ export async function removeBinding(name: string, options: BindingOptions & { re
     const current = await readBindings(queue, options)
     const [unknown] = without(removed, current)
     if (unknown !== undefined) {
-      const message = `${subjectOf(queue, options)} has no binding ${bindingText(unknown)}`
+      const message = `${groupLabel(queue, options)} has no binding ${bindingText(unknown)}`
       throw new CommandError('NOT_FOUND', message, '`stratalog queue stats NAME` lists them', EXIT_STATUS.notFound)
     }
-    const rest = without(current, removed)
-    if (rest.length > 0) await confirmNarrowing(queue, options)
-    await setBindings(queue, options, rest)
+    const remainingBindings = without(current, removed)
+    if (remainingBindings.length > 0) await confirmNarrowing(queue, options)
+    await setBindings(queue, options, remainingBindings)
   })
 }
 
@@ -82,13 +82,13 @@ async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, o
 }
 
 /**
- * Asks for confirmation if the group has waiting jobs. Those that no longer match are skipped permanently, even if the
- * bindings are changed back.
+ * Asks for confirmation before the bindings are narrowed, if the group has waiting jobs. Jobs that no longer match are
+ * skipped permanently, even if the bindings are changed back.
  */
 async function confirmNarrowing(queue: Queue<Buffer>, options: BindingOptions): Promise<void> {
   const { ready, delayed } = await queue.stats()
   if (ready + delayed === 0) return
-  const waiting = `${subjectOf(queue, options)} has ${counted(ready + delayed, 'waiting job')}`
+  const waiting = `${groupLabel(queue, options)} has ${counted(ready + delayed, 'waiting job')}`
   const warning = `${waiting}; those that do not match the new bindings will be skipped permanently.`
   const declinedMessage = `the bindings were not changed: ${waiting}, and would skip those that do not match`
   await confirm({ warning, name: options.group ?? queue.name, declinedMessage }, options.yes === true)
@@ -130,10 +130,10 @@ async function setBindings(queue: Queue<Buffer>, options: QueueOptions, bindings
 
 async function printChange(queue: Queue<Buffer>, options: QueueOptions, text: string): Promise<void> {
   const { group = queue.name, output } = options
-  const controls = controlsAsData(await readControls(queue, group))
-  printDone(`${subjectOf(queue, options)} ${text}`, { queue: queue.name, group, controls }, output)
+  const controls = controlsAsJson(await readControls(queue, group))
+  printDone(`${groupLabel(queue, options)} ${text}`, { queue: queue.name, group, controls }, output)
 }
 
-function subjectOf({ name }: Queue<Buffer>, { group = name }: QueueOptions): string {
+function groupLabel({ name }: Queue<Buffer>, { group = name }: QueueOptions): string {
   return group === name ? name : `group ${group} of ${name}`
 }

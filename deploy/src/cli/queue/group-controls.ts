@@ -16,7 +16,7 @@ export async function readControls({ client, name }: Queue<Buffer>, group: strin
 }
 
 /** Converts controls for JSON output, with the same fields as in the HTTP API. */
-export function controlsAsData(controls: Controls): object {
+export function controlsAsJson(controls: Controls): object {
   const bindings = (controls.bindings ?? []).map((binding) => ({
     ...(binding.keyPattern ? { key: binding.keyPattern } : {}),
     ...(binding.headers?.length ? { headers: Object.fromEntries(headersOf(binding)) } : {}),

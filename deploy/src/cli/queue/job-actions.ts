@@ -5,7 +5,7 @@ import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
-import { peekedAsData } from './job-output.ts'
+import { peekedJobAsJson } from './job-output.ts'
 import { type QueueOptions, queueExists, withExistingQueue, withQueue } from './open-queue.ts'
 import { jobsNotFound } from './show-jobs.ts'
 
@@ -19,9 +19,9 @@ export async function takeJobs(
     if (options.wait === 0) await queueExists(queue)
     for (const job of await queue.take({ count: options.count, waitMs: options.wait })) {
       const value = (job.value as Buffer | null) ?? Buffer.alloc(0)
-      // Written before it is acknowledged, so that a failed write loses no job.
+      // The job is printed before it is acknowledged, so that a failed write does not lose it.
       await writeRecordData(
-        options.output === 'table' ? Buffer.concat([value, NEWLINE]) : `${JSON.stringify(peekedAsData(job))}\n`,
+        options.output === 'table' ? Buffer.concat([value, NEWLINE]) : `${JSON.stringify(peekedJobAsJson(job))}\n`,
       )
       await job.done()
     }
@@ -61,9 +61,12 @@ export async function purgeQueue(name: string, options: QueueOptions & { readonl
   printDone(`${name} is empty`, { queue: name }, options.output)
 }
 
-/** @param given empty = all. Errors: `NOT_FOUND` for unknown ids, after the others are redriven. */
-export async function retryDead(name: string, given: readonly string[], options: QueueOptions): Promise<void> {
-  const ids = [...new Set(given)]
+/**
+ * Moves dead letters back into the queue: those with the given ids, or all if no id is given.
+ * Errors: `NOT_FOUND` for unknown ids, after the others are redriven.
+ */
+export async function retryDead(name: string, requestedIds: readonly string[], options: QueueOptions): Promise<void> {
+  const ids = [...new Set(requestedIds)]
   const count = await withExistingQueue(name, options, (queue) => queue.dead.retry(ids.length === 0 ? {} : { ids }))
   printDone(`put ${counted(count, 'dead letter')} back into ${name}`, { queue: name, count }, options.output)
   if (count >= ids.length) return

@@ -6,7 +6,7 @@ import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/inpu
 import {
   type InputHeader,
   type InputRecord,
-  type InputShape,
+  type InputRules,
   invalidLine,
   isJsonInput,
   type LineLocation,
@@ -19,7 +19,7 @@ import { type InputSource, readInput } from '../produce/input-source.ts'
 export interface InputJob {
   readonly key: string | null
   readonly value: Buffer
-  /** Their names are unique, and their values are not null. */
+  /** Header names are unique, and header values are not null. */
   readonly headers: readonly InputHeader[]
   /** The job's input line; null if the job was a command-line argument. */
   readonly place: InputPosition | null
@@ -28,7 +28,7 @@ export interface InputJob {
 export interface JobInputOptions {
   readonly inputs: readonly InputSource[]
   readonly options: InputOptions
-  readonly shape: InputShape
+  readonly shape: InputRules
   readonly signal: AbortSignal
   readonly onWarning: (warning: Warning) => void
 }
@@ -38,7 +38,7 @@ export const BATCH_COUNT_MAX = 1000
 
 export class JobInput {
   readonly #options: JobInputOptions
-  #hasWarned = false
+  #hasWarnedOfIgnoredFields = false
 
   constructor(options: JobInputOptions) {
     this.#options = options
@@ -47,7 +47,7 @@ export class JobInput {
   /**
    * Yields jobs as soon as their lines are complete, so that input from a pipe is not delayed. If a line is invalid,
    * the jobs before it are yielded before the error is thrown.
-   * Errors: `INPUT_INVALID` naming the line; those of {@link readInput}.
+   * Errors: `INPUT_INVALID` naming the line; any error from {@link readInput}.
    */
   async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {
     const { inputs, options, shape, signal, onWarning } = this.#options
@@ -69,10 +69,14 @@ export class JobInput {
     return inputIndex === 0 ? (this.#options.options.skipLines ?? 0) : 0
   }
 
-  *#batchesOf(found: Iterable<Buffer>, lines: InputLines, inputIndex: number): Generator<InputJob[], void, undefined> {
+  *#batchesOf(
+    completeLines: Iterable<Buffer>,
+    lines: InputLines,
+    inputIndex: number,
+  ): Generator<InputJob[], void, undefined> {
     let batch: InputJob[] = []
     try {
-      for (const line of found) {
+      for (const line of completeLines) {
         const { lineNumber } = lines
         if (lineNumber <= this.#skippedCount(inputIndex)) continue
         const record = readInputRecord(line, lines, this.#options.shape)
@@ -89,18 +93,21 @@ export class JobInput {
     if (batch.length > 0) yield batch
   }
 
-  /** Rejects content that is valid for a record but not for a job. */
-  #contentOf({ key, value, headers, timestamp, partition }: InputRecord, place: LineLocation): Omit<InputJob, 'place'> {
-    if (value === null) throw invalidLine(place, 'has the value null', 'a job needs a value, which may be empty')
+  /** Extracts a job's key, value and headers from a record. Throws for content that only a record may have. */
+  #contentOf(
+    { key, value, headers, timestamp, partition }: InputRecord,
+    location: LineLocation,
+  ): Omit<InputJob, 'place'> {
+    if (value === null) throw invalidLine(location, 'has the value null', 'a job needs a value, which may be empty')
     if (key !== null && !isUtf8(key))
-      throw invalidLine(place, 'has a key that is not UTF-8', 'the key of a job is text')
+      throw invalidLine(location, 'has a key that is not UTF-8', 'the key of a job is text')
     const problem = headerProblem(headers)
-    if (problem !== null) throw invalidLine(place, `has ${problem}`, 'a job has one value for each header')
-    if (!this.#hasWarned && (timestamp !== undefined || partition !== undefined)) {
-      this.#hasWarned = true
+    if (problem !== null) throw invalidLine(location, `has ${problem}`, 'a job has one value for each header')
+    if (!this.#hasWarnedOfIgnoredFields && (timestamp !== undefined || partition !== undefined)) {
+      this.#hasWarnedOfIgnoredFields = true
       this.#options.onWarning({
         code: 'FIELD_IGNORED',
-        message: `${lineText(place)} has a timestamp or a partition, which the queue assigns to its jobs`,
+        message: `${lineText(location)} has a timestamp or a partition, which the queue assigns to its jobs`,
         hint: 'use `stratalog produce` to keep them',
       })
     }

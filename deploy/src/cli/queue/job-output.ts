@@ -2,9 +2,9 @@
 import type { DeadLetter, JobInfo, PeekedJob, ScheduledJob } from '@stratalog/consumer'
 import { bytesAsJson, DEAD_LETTER_HEADER_PREFIX, isText } from '@stratalog/proto'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
-import { type Column, left, renderPairs, right } from '../output/table.ts'
+import { type Column, leftColumn, renderPairs, rightColumn } from '../output/table.ts'
 
-/** Jobs that are put through other protocols may have no value. */
+/** A job's value. It may be null if the job was produced over another protocol. */
 type Value = Buffer | null
 export type ListedJob = JobInfo<Value> | ScheduledJob<Value>
 type Content = Pick<PeekedJob<Value>, 'key' | 'value' | 'headers'>
@@ -13,65 +13,65 @@ type Pair = readonly [name: string, text: string | null]
 const CELL_LENGTH_MAX = 60
 const NONE = '-'
 
-const KEY = left<Content>('KEY', ({ key }) => key ?? '')
-const VALUE = left<Content>('VALUE', ({ value }) => valueCell(value))
+const KEY_COLUMN = leftColumn<Content>('KEY', ({ key }) => key ?? '')
+const VALUE_COLUMN = leftColumn<Content>('VALUE', ({ value }) => valueCell(value))
 
 export const PEEK_COLUMNS: readonly Column<PeekedJob<Value>>[] = [
-  left('JOB', ({ id }) => id),
-  right('ATTEMPTS', ({ attempt }) => attempt),
-  left('PUT', ({ putAt }) => timeText(putAt)),
-  KEY,
-  VALUE,
+  leftColumn('JOB', ({ id }) => id),
+  rightColumn('ATTEMPTS', ({ attempt }) => attempt),
+  leftColumn('PUT', ({ putAt }) => timeText(putAt)),
+  KEY_COLUMN,
+  VALUE_COLUMN,
 ]
 
 export const JOB_COLUMNS: readonly Column<ListedJob>[] = [
-  left('JOB', ({ id }) => id),
-  left('STATE', ({ state }) => state),
-  left('PUT ID', (job) => (job.state === 'scheduled' ? job.id : (job.putId ?? NONE))),
-  right('ATTEMPTS', (job) => (job.state === 'scheduled' ? 0 : job.attempt)),
-  left('DUE', (job) => timeText(job.state === 'scheduled' ? job.runAt : job.retryAt)),
-  KEY,
-  VALUE,
-  left('PROGRESS', (job) => shortened((job.state === 'scheduled' ? null : progressText(job)) ?? NONE)),
-  left('LAST ERROR', (job) => shortened((job.state === 'scheduled' ? null : job.lastError) ?? NONE)),
+  leftColumn('JOB', ({ id }) => id),
+  leftColumn('STATE', ({ state }) => state),
+  leftColumn('PUT ID', (job) => (job.state === 'scheduled' ? job.id : (job.putId ?? NONE))),
+  rightColumn('ATTEMPTS', (job) => (job.state === 'scheduled' ? 0 : job.attempt)),
+  leftColumn('DUE', (job) => timeText(job.state === 'scheduled' ? job.runAt : job.retryAt)),
+  KEY_COLUMN,
+  VALUE_COLUMN,
+  leftColumn('PROGRESS', (job) => shortened((job.state === 'scheduled' ? null : progressText(job)) ?? NONE)),
+  leftColumn('LAST ERROR', (job) => shortened((job.state === 'scheduled' ? null : job.lastError) ?? NONE)),
 ]
 
 export const SCHEDULE_COLUMNS: readonly Column<ScheduledJob<Value>>[] = [
-  left('ID', ({ id }) => id),
-  left('REPEATS', (job) => repeatText(job) ?? NONE),
-  left('NEXT RUN', ({ runAt }) => timeText(runAt)),
-  left('OWNER', ({ owner }) => owner ?? NONE),
-  KEY,
-  VALUE,
+  leftColumn('ID', ({ id }) => id),
+  leftColumn('REPEATS', (job) => repeatText(job) ?? NONE),
+  leftColumn('NEXT RUN', ({ runAt }) => timeText(runAt)),
+  leftColumn('OWNER', ({ owner }) => owner ?? NONE),
+  KEY_COLUMN,
+  VALUE_COLUMN,
 ]
 
 export const DEAD_COLUMNS: readonly Column<DeadLetter>[] = [
-  left('JOB', ({ id }) => id),
-  left('GROUP', ({ group }) => group),
-  right('ATTEMPTS', ({ attempts }) => attempts),
-  left('FAILED', ({ putAt }) => timeText(putAt)),
-  KEY,
-  VALUE,
-  left('ERROR', (letter) => shortened(errorText(letter))),
+  leftColumn('JOB', ({ id }) => id),
+  leftColumn('GROUP', ({ group }) => group),
+  rightColumn('ATTEMPTS', ({ attempts }) => attempts),
+  leftColumn('FAILED', ({ putAt }) => timeText(putAt)),
+  KEY_COLUMN,
+  VALUE_COLUMN,
+  leftColumn('ERROR', (letter) => shortened(errorText(letter))),
 ]
 
-export function peekedAsData(job: PeekedJob<Value>): object {
+export function peekedJobAsJson(job: PeekedJob<Value>): object {
   const { id, putId, attempt, putAt } = job
-  return { id, putId, attempt, putAt, ...contentAsData(job) }
+  return { id, putId, attempt, putAt, ...contentAsJson(job) }
 }
 
-export function listedAsData(job: ListedJob): object {
+export function listedJobAsJson(job: ListedJob): object {
   if (job.state === 'scheduled') {
     const { id, state, runAt, everyMs, cron, timeZone, priority, owner } = job
-    return { id, state, runAt, everyMs, cron, timeZone, priority, owner, ...contentAsData(job) }
+    return { id, state, runAt, everyMs, cron, timeZone, priority, owner, ...contentAsJson(job) }
   }
   const { state, retryAt, progress, lastError } = job
-  return { ...peekedAsData(job), state, retryAt, progress, lastError }
+  return { ...peekedJobAsJson(job), state, retryAt, progress, lastError }
 }
 
-export function deadAsData(letter: DeadLetter): object {
+export function deadLetterAsJson(letter: DeadLetter): object {
   const { group, attempts, error } = letter
-  return { ...peekedAsData(letter), state: 'dead', group, attempts, error }
+  return { ...peekedJobAsJson(letter), state: 'dead', group, attempts, error }
 }
 
 export function renderJob(job: ListedJob): string {
@@ -111,7 +111,7 @@ export function renderDeadLetter(letter: DeadLetter): string {
   return `${details}error:\n${indented(errorText(letter))}${stack === '' ? '' : `stack:\n${indented(stack)}`}`
 }
 
-function contentAsData({ key, value, headers }: Content): object {
+function contentAsJson({ key, value, headers }: Content): object {
   return {
     key,
     headers: headers.map((header) => ({ key: header.key, ...bytesAsJson('value', header.value) })),

@@ -40,11 +40,11 @@ export class JobProgram {
   readonly #child: ChildProcess
   #stderrTail: Buffer = Buffer.alloc(0)
   #hasExited = false
-  /** Why it is being terminated; null if it is not. */
+  /** Why the program is being terminated; null if `terminate` has not been called. */
   #stopReason: string | null = null
   #killTimer: NodeJS.Timeout | undefined
 
-  /** @param timeoutMs after which it is terminated; null = no limit. */
+  /** Starts the program. It is terminated after `timeoutMs`, unless that is null. */
   constructor(job: Job<Buffer>, [command = '', ...args]: readonly string[], timeoutMs: number | null) {
     this.#child = spawn(command, args, {
       env: environmentOf(job),
@@ -84,13 +84,13 @@ export class JobProgram {
     this.#hasExited = true
     clearTimeout(timer)
     clearTimeout(this.#killTimer)
-    // Processes that it started may have ignored SIGTERM.
+    // The program's child processes may have ignored SIGTERM.
     if (this.#stopReason !== null) this.kill()
     await Promise.race([stderrClosed, sleep(STDERR_DRAIN_MS, null, { ref: false })])
     if (!stderr.destroyed) stderr.unref()
     if (status === 0 && this.#stopReason === null) return
-    const ending = signalName === null ? `exited with status ${status}` : `was killed by ${signalName}`
-    throw new ProgramError(`${command} ${this.#stopReason ?? ending}`, this.#stderrTail.toString().trim())
+    const exitText = signalName === null ? `exited with status ${status}` : `was killed by ${signalName}`
+    throw new ProgramError(`${command} ${this.#stopReason ?? exitText}`, this.#stderrTail.toString().trim())
   }
 
   #onStderr(chunk: Buffer): void {

@@ -7,7 +7,7 @@ import type { InputJob } from './job-input.ts'
 
 export class JobSender {
   /** Jobs acknowledged before the first failure. */
-  count = 0
+  acknowledgedCount = 0
   /** The input line of the last acknowledged job; null if there is none. */
   acknowledgedPosition: InputPosition | null = null
   readonly #queue: Queue<Buffer>
@@ -21,12 +21,12 @@ export class JobSender {
     this.#onIds = onIds
   }
 
-  /** Errors: that of the first job that failed. */
+  /** Puts the jobs into the queue. Rejects with the error of the first job that failed. */
   async send(jobs: readonly InputJob[]): Promise<void> {
     const { delayMs, everyMs, cron } = this.#options
     const runs = runsOf(jobs)
     if (delayMs !== undefined || everyMs !== undefined || cron !== undefined) {
-      // Concurrent requests for delayed jobs could be reordered.
+      // Delayed jobs are sent one request at a time, because concurrent requests could be reordered.
       for (const run of runs) {
         this.#onIds(await this.#put(run))
         this.#acknowledge(run)
@@ -61,7 +61,7 @@ export class JobSender {
   }
 
   #acknowledge(jobs: readonly InputJob[]): void {
-    this.count += jobs.length
+    this.acknowledgedCount += jobs.length
     this.acknowledgedPosition = jobs.at(-1)?.place ?? this.acknowledgedPosition
   }
 }

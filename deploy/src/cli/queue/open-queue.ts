@@ -38,7 +38,7 @@ export async function withExistingQueue<Result>(
   })
 }
 
-/** Whether the queue exists. Fails quickly if no broker is reachable, whereas the calls of a queue would retry. */
+/** Whether the queue exists. Fails quickly if no broker is reachable, whereas `Queue` methods would retry. */
 export async function queueExists({ client, name }: Queue<Buffer>): Promise<boolean> {
   try {
     await client.admin.describeTopics([name])

@@ -4,8 +4,8 @@
  */
 import type { PutOptions } from '@stratalog/consumer'
 import { interruptedError, usageError } from '../command-error.ts'
-import { type InputOptions, readShape } from '../input/input-options.ts'
-import type { InputShape } from '../input/input-record.ts'
+import { type InputOptions, inputRulesFromOptions } from '../input/input-options.ts'
+import type { InputRules } from '../input/input-record.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
 import { printWarning, type Warning } from '../output/warning.ts'
 import { findInputs } from '../produce/input-source.ts'
@@ -37,7 +37,7 @@ const PRINTED_FIELDS = ['id', 'putId', 'attempt', 'putAt', 'state', 'retryAt', '
 
 /** Errors: `USAGE`; `INPUT_INVALID` naming the line; the first error of a job; `INTERRUPTED` after Ctrl-C. */
 export async function putJobs(name: string, values: readonly string[], options: PutJobsOptions): Promise<void> {
-  const shape = { ...readShape(options), ignoredFields: PRINTED_FIELDS }
+  const shape = { ...inputRulesFromOptions(options), ignoredFields: PRINTED_FIELDS }
   checkUsage(values, options, shape)
   const inputs = values.length > 0 ? [] : await findInputs(options.file ?? [])
   const shutdown = new ShutdownSignal()
@@ -50,30 +50,31 @@ export async function putJobs(name: string, values: readonly string[], options: 
   const report = new PutReport(name, options.output)
   try {
     await withQueue(name, options, async (queue) => {
-      const put = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
+      const putOptions = { ...putOptionsOf(options), signal: abortAfterGrace(shutdown) }
+      // Called only to fail quickly if no broker is reachable.
       await queueExists(queue)
       // Validates the options and creates the queue before the first line arrives, which may take long.
-      await queue.putMany([], { ...put, signal })
-      const sender = new JobSender(queue, put, (ids) => report.addIds(ids))
+      await queue.putMany([], { ...putOptions, signal })
+      const sender = new JobSender(queue, putOptions, (ids) => report.addIds(ids))
       try {
-        for await (const batch of options.id === undefined ? batches : await onlyJob(batches)) {
+        for await (const batch of options.id === undefined ? batches : await readSingleJob(batches)) {
           signal.throwIfAborted()
           await sender.send(batch)
         }
       } catch (error) {
-        if (report.hasIds) report.end(sender.count)
+        if (report.hasIds) report.end(sender.acknowledgedCount)
         await queue.close({ timeoutMs: 0 })
         const cause = signal.aborted ? interruptedError('stopped', '') : error
         throw values.length > 0 ? cause : withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
       }
-      report.end(sender.count)
+      report.end(sender.acknowledgedCount)
     })
   } finally {
     shutdown.release()
   }
 }
 
-function checkUsage(values: readonly string[], options: PutJobsOptions, shape: InputShape): void {
+function checkUsage(values: readonly string[], options: PutJobsOptions, shape: InputRules): void {
   checkEncoding(options.encoding)
   const problem = headerProblem(shape.headers)
   if (problem !== null) throw usageError(`--header gives ${problem}`, 'a job has one value for each header')
@@ -91,9 +92,12 @@ function checkUsage(values: readonly string[], options: PutJobsOptions, shape: I
     '--key-separator': options.keySeparator !== undefined,
     '--key-field': options.keyField !== undefined,
   }
-  const [given] = Object.entries(inputOptions).find(([, isGiven]) => isGiven) ?? []
-  if (given !== undefined && values.length > 0) {
-    throw usageError(`${given} does not apply to jobs in arguments`, 'pass the jobs on standard input or with --file')
+  const [givenInputOption] = Object.entries(inputOptions).find(([, isGiven]) => isGiven) ?? []
+  if (givenInputOption !== undefined && values.length > 0) {
+    throw usageError(
+      `${givenInputOption} does not apply to jobs in arguments`,
+      'pass the jobs on standard input or with --file',
+    )
   }
 }
 
@@ -115,7 +119,7 @@ function putOptionsOf(options: PutJobsOptions): PutOptions {
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined))
 }
 
-function* argumentBatches(values: readonly string[], { headers }: InputShape): Generator<InputJob[], void, undefined> {
+function* argumentBatches(values: readonly string[], { headers }: InputRules): Generator<InputJob[], void, undefined> {
   for (let start = 0; start < values.length; start += BATCH_COUNT_MAX) {
     const batch = values.slice(start, start + BATCH_COUNT_MAX)
     yield batch.map((value) => ({ key: null, value: Buffer.from(value), headers, place: null }))
@@ -126,7 +130,7 @@ function* argumentBatches(values: readonly string[], { headers }: InputShape): G
  * Reads the whole input and checks that it has at most one job, as `--id` requires. A second job with the same id would
  * be dropped as a duplicate, or would replace the first.
  */
-async function onlyJob(batches: Batches): Promise<Batches> {
+async function readSingleJob(batches: Batches): Promise<Batches> {
   const jobs: InputJob[] = []
   for await (const batch of batches) {
     if (jobs.push(...batch) > 1) throw usageError('--id identifies one job, and several are given', 'omit --id')

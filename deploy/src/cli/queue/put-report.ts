@@ -15,7 +15,7 @@ export class PutReport {
     this.#format = format
   }
 
-  /** Whether output was written that {@link end} must complete, also after an error. */
+  /** Whether any ids were printed. If so, {@link end} must be called to complete the output, even after an error. */
   get hasIds(): boolean {
     return this.#hasIds
   }
@@ -23,8 +23,8 @@ export class PutReport {
   addIds(ids: readonly string[]): void {
     if (this.#format === 'table') writeOutput(ids.map((id) => `id: ${escapeLine(id)}\n`).join(''))
     else {
-      const before = this.#hasIds ? ',' : `{"queue":${JSON.stringify(this.#queue)},"ids":[`
-      writeOutput(before + ids.map((id) => JSON.stringify(id)).join(','))
+      const prefix = this.#hasIds ? ',' : `{"queue":${JSON.stringify(this.#queue)},"ids":[`
+      writeOutput(prefix + ids.map((id) => JSON.stringify(id)).join(','))
     }
     this.#hasIds = true
   }

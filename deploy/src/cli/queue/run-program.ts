@@ -18,12 +18,12 @@ interface RunOptions extends QueueOptions {
   readonly stopTimeout: number
 }
 
-/** Time allowed for settling the last job after its program has exited. */
-const SETTLE_MS = 3000
-/** Errors that every further job would also fail with. */
+/** Time allowed for reporting the last job's outcome to the broker after its program has exited. */
+const REPORT_OUTCOME_MS = 3000
+/** Error codes that mean that the program cannot be started, so every further job would fail too. */
 const START_ERRORS: readonly unknown[] = ['ENOENT', 'EACCES', 'ENOTDIR']
 
-/** Errors: `USAGE` if the program cannot be started; those of `Queue.run`. */
+/** Errors: `USAGE` if the program cannot be started; any error from `Queue.run`. */
 export async function runProgram(name: string, command: readonly string[], options: RunOptions): Promise<void> {
   if (command[0] === '') throw usageError('the name of the program is empty', 'give the program after --')
   const code = startErrorOf(command[0]!)
@@ -72,19 +72,19 @@ class ProgramWorker {
       timer = setTimeout(() => this.#terminateAll(reason), stopTimeout)
       // The first `close` stops deliveries. Once the programs have exited, the second one shortens the deadline, in
       // case the cluster is unreachable.
-      const closing = this.#queue.close({ timeoutMs: stopTimeout + KILL_AFTER_MS + SETTLE_MS })
-      await Promise.race([closing, this.#exited()])
-      await this.#queue.close({ timeoutMs: SETTLE_MS })
+      const closing = this.#queue.close({ timeoutMs: stopTimeout + KILL_AFTER_MS + REPORT_OUTCOME_MS })
+      await Promise.race([closing, this.#waitForPrograms()])
+      await this.#queue.close({ timeoutMs: REPORT_OUTCOME_MS })
     } finally {
       clearTimeout(timer)
       this.#terminateAll('was terminated because its worker failed')
-      await this.#exited()
+      await this.#waitForPrograms()
       process.off('exit', killAll)
     }
     if (this.#startError !== null) throw this.#startError
   }
 
-  async #exited(): Promise<void> {
+  async #waitForPrograms(): Promise<void> {
     await Promise.allSettled([...this.#programs].map(({ result }) => result))
   }
 
@@ -100,14 +100,14 @@ class ProgramWorker {
     try {
       await program.result
     } catch (error) {
-      this.#report(job, error as NodeJS.ErrnoException)
+      this.#onJobFailed(job, error as NodeJS.ErrnoException)
       throw error
     } finally {
       this.#programs.delete(program)
     }
   }
 
-  #report({ id, attempt }: Job<Buffer>, error: NodeJS.ErrnoException): void {
+  #onJobFailed({ id, attempt }: Job<Buffer>, error: NodeJS.ErrnoException): void {
     if (START_ERRORS.includes(error.code)) {
       this.#startError ??= cannotStart(this.#command[0]!, error.code!)
       this.#stop.abort()

@@ -7,12 +7,12 @@ import { printDocument, printListing } from '../output/printer.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
 import {
   DEAD_COLUMNS,
-  deadAsData,
+  deadLetterAsJson,
   JOB_COLUMNS,
   type ListedJob,
-  listedAsData,
+  listedJobAsJson,
   PEEK_COLUMNS,
-  peekedAsData,
+  peekedJobAsJson,
   renderDeadLetter,
   renderJob,
   SCHEDULE_COLUMNS,
@@ -25,7 +25,7 @@ interface ListOptions extends QueueOptions {
 
 export async function peekJobs(name: string, options: ListOptions): Promise<void> {
   const jobs = await withExistingQueue(name, options, (queue) => queue.peek(options.count))
-  printListing(jobs, PEEK_COLUMNS, options.output, peekedAsData)
+  printListing(jobs, PEEK_COLUMNS, options.output, peekedJobAsJson)
 }
 
 export async function showJobs(
@@ -35,18 +35,18 @@ export async function showJobs(
   const { state, group } = options
   await withExistingQueue(name, options, (queue) =>
     state === 'dead'
-      ? printLongListing({ rows: deadLetters(queue, group), columns: DEAD_COLUMNS, data: deadAsData }, options)
-      : printLongListing({ rows: unfinished(queue, state), columns: JOB_COLUMNS, data: listedAsData }, options),
+      ? printLongListing({ rows: deadLetters(queue, group), columns: DEAD_COLUMNS, data: deadLetterAsJson }, options)
+      : printLongListing({ rows: unfinished(queue, state), columns: JOB_COLUMNS, data: listedJobAsJson }, options),
   )
 }
 
 export async function showSchedules(name: string, options: ListOptions): Promise<void> {
   await withExistingQueue(name, options, (queue) =>
-    printLongListing({ rows: queue.schedules(), columns: SCHEDULE_COLUMNS, data: listedAsData }, options),
+    printLongListing({ rows: queue.schedules(), columns: SCHEDULE_COLUMNS, data: listedJobAsJson }, options),
   )
 }
 
-/** Errors: `NOT_FOUND`. */
+/** Prints one job or dead letter. Errors: `NOT_FOUND` for an unknown id. */
 export async function showJob(
   name: string,
   id: string,
@@ -57,8 +57,8 @@ export async function showJob(
   )
   if (found === null) throw jobsNotFound(name, [id], options.dead === true)
   if (options.value) await writeRecordData(found.value ?? '')
-  else if ('error' in found) printDocument(deadAsData(found), () => renderDeadLetter(found), options.output)
-  else printDocument(listedAsData(found), () => renderJob(found), options.output)
+  else if ('error' in found) printDocument(deadLetterAsJson(found), () => renderDeadLetter(found), options.output)
+  else printDocument(listedJobAsJson(found), () => renderJob(found), options.output)
 }
 
 export function jobsNotFound(queue: string, ids: readonly string[], isDead: boolean): CommandError {
@@ -74,7 +74,7 @@ async function* unfinished(queue: Queue<Buffer>, state: JobState | undefined): A
   if (state === undefined || state === 'delayed') yield* queue.delayedJobs()
 }
 
-/** @param group undefined = those of all groups. */
+/** Yields the dead letters of a group, or of all groups if `group` is undefined. */
 async function* deadLetters(queue: Queue<Buffer>, group: string | undefined): AsyncGenerator<DeadLetter> {
   for await (const letter of queue.dead.jobs()) {
     if (group === undefined || letter.group === group) yield letter

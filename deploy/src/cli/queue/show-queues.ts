@@ -1,10 +1,10 @@
 /** `stratalog queue list` and `queue stats`. They create nothing. */
 import { listQueues, type QueueGroupSummary, type QueueSummary } from '@stratalog/consumer'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
-import { printAll, printDocument } from '../output/printer.ts'
+import { printDocument, printList } from '../output/printer.ts'
 import { formatDuration } from '../output/quantity.ts'
-import { left, renderPairs, renderTable, right } from '../output/table.ts'
-import { controlPairs, controlsAsData, readControls } from './group-controls.ts'
+import { leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
+import { controlPairs, controlsAsJson, readControls } from './group-controls.ts'
 import { type QueueOptions, withExistingQueue } from './open-queue.ts'
 
 interface Row {
@@ -15,16 +15,16 @@ interface Row {
 
 const NONE = '-'
 const COLUMNS = [
-  left<Row>('QUEUE', ({ queue }) => queue.name),
-  left<Row>('GROUP', ({ group }) => group?.group ?? NONE),
-  left<Row>('STATE', ({ group }) => (group === null ? NONE : group.paused ? 'paused' : 'active')),
-  right<Row>('READY', ({ group }) => group?.ready ?? NONE),
-  right<Row>('TAKEN', ({ group }) => group?.taken ?? NONE),
-  right<Row>('DELAYED', ({ group }) => group?.delayed ?? NONE),
-  right<Row>('SCHEDULED', ({ queue }) => queue.scheduled ?? NONE),
-  right<Row>('DEAD', ({ queue }) => queue.dead ?? NONE),
-  right<Row>('OLDEST', ({ group }) => ageText(group?.oldestAt ?? null)),
-  right<Row>('IDLE WORKERS', ({ group }) => group?.waitingWorkers ?? NONE),
+  leftColumn<Row>('QUEUE', ({ queue }) => queue.name),
+  leftColumn<Row>('GROUP', ({ group }) => group?.group ?? NONE),
+  leftColumn<Row>('STATE', ({ group }) => (group === null ? NONE : group.paused ? 'paused' : 'active')),
+  rightColumn<Row>('READY', ({ group }) => group?.ready ?? NONE),
+  rightColumn<Row>('TAKEN', ({ group }) => group?.taken ?? NONE),
+  rightColumn<Row>('DELAYED', ({ group }) => group?.delayed ?? NONE),
+  rightColumn<Row>('SCHEDULED', ({ queue }) => queue.scheduled ?? NONE),
+  rightColumn<Row>('DEAD', ({ queue }) => queue.dead ?? NONE),
+  rightColumn<Row>('OLDEST', ({ group }) => ageText(group?.oldestAt ?? null)),
+  rightColumn<Row>('IDLE WORKERS', ({ group }) => group?.waitingWorkers ?? NONE),
 ]
 
 export async function showQueues(options: ClusterOptions): Promise<void> {
@@ -36,7 +36,7 @@ export async function showQueues(options: ClusterOptions): Promise<void> {
   const rows = queues.flatMap((queue) =>
     (queue.groups.length === 0 ? [null] : queue.groups).map((group): Row => ({ queue, group })),
   )
-  printAll(queues, () => renderTable(COLUMNS, rows), options.output)
+  printList(queues, () => renderTable(COLUMNS, rows), options.output)
 }
 
 export async function showStats(name: string, options: QueueOptions): Promise<void> {
@@ -55,7 +55,7 @@ export async function showStats(name: string, options: QueueOptions): Promise<vo
       ['workers that wait', String(stats.waitingWorkers)],
       ...controlPairs(controls),
     ])
-  printDocument({ queue: name, ...stats, controls: controlsAsData(controls) }, render, options.output)
+  printDocument({ queue: name, ...stats, controls: controlsAsJson(controls) }, render, options.output)
 }
 
 function ageText(atMs: number | null): string {

@@ -12,8 +12,11 @@ export interface CopyTarget {
   readonly partitionCount: number | null
 }
 
-/** Errors: `USAGE`, and those of the cluster. */
-export async function copyInto(
+/**
+ * Creates the sink that copies records into the target topic.
+ * Errors: `USAGE` if the target is also a source of the replay; any error from the cluster.
+ */
+export async function createTopicSink(
   client: Client,
   target: CopyTarget,
   manifest: ReplayManifest,
@@ -25,8 +28,8 @@ export async function copyInto(
     throw usageError(`${topic} is a source of this replay`, 'copy into another topic')
   }
   const partitions = manifest.topics.flatMap((source) => source.partitions.map(({ partition }) => partition))
-  const sameCount = Math.max(0, ...partitions) + 1
-  await ensureTopic(client, topic, partitionCount ?? sameCount, signal)
+  const sourcePartitionCount = Math.max(0, ...partitions) + 1
+  await ensureTopic(client, topic, partitionCount ?? sourcePartitionCount, signal)
   return topicCopy({
     producer: createProducer(client, { onWarning: (warning) => printWarning(warning, output) }),
     topic,

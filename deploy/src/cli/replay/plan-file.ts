@@ -14,16 +14,16 @@ export async function savePlan(path: string, manifest: ReplayManifest): Promise<
     await writeFile(path, `${JSON.stringify(manifest, null, 2)}\n`, { flag: 'wx' })
   } catch (cause) {
     if (!(cause instanceof Error && 'code' in cause && cause.code === 'EEXIST')) throw fileError(path, cause)
-    const found = await readPlan(path).catch(() => null)
-    if (found?.id === manifest.id) return
-    const message = `${path} exists already, and is ${found === null ? 'not a plan' : 'another plan'}`
+    const existingPlan = await readPlan(path).catch(() => null)
+    if (existingPlan?.id === manifest.id) return
+    const message = `${path} exists already, and is ${existingPlan === null ? 'not a plan' : 'another plan'}`
     throw new CommandError('USAGE', message, 'give another file', EXIT_STATUS.alreadyExists)
   }
 }
 
 /**
- * Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID` if it is not JSON, `INVALID_REQUEST` if it is not a
- * plan.
+ * Reads a plan file.
+ * Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID` for invalid JSON, `INVALID_REQUEST` for an invalid plan.
  */
 export async function readPlan(path: string): Promise<ReplayManifest> {
   const bytes = await readFile(path).catch((cause: unknown) => {

@@ -3,14 +3,16 @@
 import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
 import { counted, formatCount } from '@stratalog/proto'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
-import { type Column, left, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 import type { Warning } from '../output/warning.ts'
 
-const BAR_CELLS = 24
+const BAR_WIDTH = 24
 /** Limits the gaps that are printed. The summary file lists all of them. */
 const GAPS_MAX = 20
 
+/** Limits the lines printed about renamed columns, and those about misfits. */
 const LINES_MAX = 10
+/** Describes each kind of misfit: a value that does not fit the output's columns. */
 const MISFIT_TEXT = {
   'no-column': 'without a column',
   type: 'not of its type',
@@ -20,14 +22,14 @@ const MISFIT_TEXT = {
   'not-utf8': 'that are not UTF-8 text',
 } as const
 
-export function barLine(progress: ReplayProgress): string {
+export function progressBarLine(progress: ReplayProgress): string {
   const { share, recordCount, recordsPerSecond, bytesPerSecond, timeLeftMs, doneSplitCount, splitCount } = progress
-  const cells = Math.floor(share * BAR_CELLS)
-  const bar = `${'#'.repeat(cells)}${'.'.repeat(BAR_CELLS - cells)}`
-  const left = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
+  const cells = Math.floor(share * BAR_WIDTH)
+  const bar = `${'#'.repeat(cells)}${'.'.repeat(BAR_WIDTH - cells)}`
+  const timeLeftText = timeLeftMs === null ? '' : `, ${formatDuration(timeLeftMs)} left`
   const rate = `${formatCount(recordsPerSecond)} records/s, ${formatBytes(bytesPerSecond)}/s`
   const percent = String(Math.floor(share * 100)).padStart(3)
-  return `[${bar}] ${percent} %  ${counted(recordCount, 'record')}, ${doneSplitCount}/${splitCount} splits, ${rate}${left}`
+  return `[${bar}] ${percent} %  ${counted(recordCount, 'record')}, ${doneSplitCount}/${splitCount} splits, ${rate}${timeLeftText}`
 }
 
 export function renderPlan(manifest: ReplayManifest): string {
@@ -39,14 +41,14 @@ export function renderPlan(manifest: ReplayManifest): string {
     }),
   )
   const columns: readonly Column<(typeof rows)[number]>[] = [
-    left('TOPIC', ({ topic }) => topic),
-    right('PARTITION', ({ partition }) => partition),
-    right('START', ({ startOffset }) => formatCount(startOffset)),
-    right('END', ({ endOffset }) => formatCount(endOffset)),
-    right('OFFSETS', ({ startOffset, endOffset }) => formatCount(endOffset - startOffset)),
-    right('SIZE', ({ bytes }) => formatBytes(bytes)),
-    right('PIECES', ({ splitCount }) => splitCount),
-    left('BROKERS', ({ hosts }) => hosts.join(',') || '-'),
+    leftColumn('TOPIC', ({ topic }) => topic),
+    rightColumn('PARTITION', ({ partition }) => partition),
+    rightColumn('START', ({ startOffset }) => formatCount(startOffset)),
+    rightColumn('END', ({ endOffset }) => formatCount(endOffset)),
+    rightColumn('OFFSETS', ({ startOffset, endOffset }) => formatCount(endOffset - startOffset)),
+    rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
+    rightColumn('PIECES', ({ splitCount }) => splitCount),
+    leftColumn('BROKERS', ({ hosts }) => hosts.join(',') || '-'),
   ]
   const offsetCount = manifest.splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
   const bytes = manifest.splits.reduce((sum, split) => sum + split.bytes, 0)
@@ -56,17 +58,17 @@ export function renderPlan(manifest: ReplayManifest): string {
 
 export function renderSummary(summary: ReplaySummary): string {
   const columns: readonly Column<ReplaySummary['partitions'][number]>[] = [
-    left('TOPIC', ({ topic }) => topic),
-    right('PARTITION', ({ partition }) => partition),
-    right('START', ({ startOffset }) => formatCount(startOffset)),
-    right('END', ({ endOffset }) => formatCount(endOffset)),
-    right('RECORDS', ({ recordCount }) => formatCount(recordCount)),
-    right('FILTERED', ({ filteredCount }) => formatCount(filteredCount)),
-    right('UNFIT', ({ rejectedCount }) => formatCount(rejectedCount)),
-    right('WITHOUT', ({ missingCount }) => formatCount(missingCount)),
-    right('READ', ({ readBytes }) => formatBytes(readBytes)),
+    leftColumn('TOPIC', ({ topic }) => topic),
+    rightColumn('PARTITION', ({ partition }) => partition),
+    rightColumn('START', ({ startOffset }) => formatCount(startOffset)),
+    rightColumn('END', ({ endOffset }) => formatCount(endOffset)),
+    rightColumn('RECORDS', ({ recordCount }) => formatCount(recordCount)),
+    rightColumn('FILTERED', ({ filteredCount }) => formatCount(filteredCount)),
+    rightColumn('UNFIT', ({ rejectedCount }) => formatCount(rejectedCount)),
+    rightColumn('WITHOUT', ({ missingCount }) => formatCount(missingCount)),
+    rightColumn('READ', ({ readBytes }) => formatBytes(readBytes)),
   ]
-  return [renderTable(columns, summary.partitions), ...sentences(summary).map((line) => `${line}\n`)].join('')
+  return [renderTable(columns, summary.partitions), ...summaryLines(summary).map((line) => `${line}\n`)].join('')
 }
 
 /** Returns a warning for each field of `--fields` or `--where` that no record has. */
@@ -89,7 +91,7 @@ export function misfitWarnings(summary: ReplaySummary): Warning[] {
   return misfitLines({ ...summary, misfits }).map((message) => ({ code: 'VALUES_DO_NOT_FIT', message, hint }))
 }
 
-function renamedColumns({ form }: ReplaySummary): string[] {
+function renamedColumnLines({ form }: ReplaySummary): string[] {
   const renamed = form?.schema.fields.filter(({ field }) => field !== undefined) ?? []
   return renamed
     .slice(0, LINES_MAX)
@@ -109,7 +111,7 @@ function misfitLines({ misfits, form }: ReplaySummary): string[] {
   return more > 0 ? [...lines, `and ${more} more fields with such values: the summary lists them`] : lines
 }
 
-function sentences(summary: ReplaySummary): string[] {
+function summaryLines(summary: ReplaySummary): string[] {
   const { recordCount, readBytes, durationMs, files, fileBytes, rejectedCount, rejects, gaps } = summary
   const resumed =
     summary.resumedSplitCount === 0 ? '' : `, ${summary.resumedSplitCount} of ${summary.splitCount} splits earlier`
@@ -118,7 +120,7 @@ function sentences(summary: ReplaySummary): string[] {
     `replayed ${counted(recordCount, 'record')}, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
   ]
   if (files.length > 0) lines.push(`wrote ${counted(files.length, 'file')}, ${formatBytes(fileBytes)}`)
-  lines.push(...renamedColumns(summary), ...misfitLines(summary))
+  lines.push(...renamedColumnLines(summary), ...misfitLines(summary))
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''
     const count = formatCount(rejectedCount)

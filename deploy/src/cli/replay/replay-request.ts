@@ -42,6 +42,7 @@ export interface ReplayCommandOptions extends ClusterOptions {
   readonly format: 'ndjson' | 'csv' | 'parquet' | 'arrow'
   readonly columns: 'auto' | 'raw' | 'text' | 'json'
   readonly fields?: string
+  /** False with `--no-place`, which omits the metadata columns, such as `_partition` and `_offset`. */
   readonly place: boolean
   readonly spreadsheet?: true
   readonly compress?: 'none' | 'gzip' | 'zstd' | 'snappy'
@@ -68,11 +69,11 @@ export interface ReplayRequest {
   readonly from: ReplayBound
   readonly to: ReplayBound
   readonly target: ReplayTarget
-  readonly form: FormOptions
+  readonly outputFormat: FormOptions
   readonly filter: RecordFilter | undefined
 }
 
-export function planReplayRequest(topics: readonly string[], options: ReplayCommandOptions): ReplayRequest {
+export function parseReplayRequest(topics: readonly string[], options: ReplayCommandOptions): ReplayRequest {
   const { plan, from, to, splits, splitSize, resume, data } = options
   const target = targetOf(options)
   const fromPlan = plan !== undefined
@@ -112,7 +113,7 @@ export function planReplayRequest(topics: readonly string[], options: ReplayComm
     from: boundOf('--from', from ?? 'earliest'),
     to: boundOf('--to', to ?? 'latest'),
     target,
-    form: outputFormatOf(options),
+    outputFormat: outputFormatOf(options),
     filter: filterOf(options),
   }
 }
@@ -165,15 +166,15 @@ function outputFormatOf({
     '--into copies whole records, so --fields cannot be used',
     'omit one of them',
   )
-  const given: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields)
+  const parsedFields: readonly Column[] | undefined = fields === undefined ? undefined : parseFields(fields)
   rejectIf(
-    given !== undefined && columns !== 'auto' && columns !== 'json',
+    parsedFields !== undefined && columns !== 'auto' && columns !== 'json',
     `--fields requires JSON columns, not --columns ${columns}`,
     'omit one of them',
   )
   rejectIf(spreadsheet === true && format !== 'csv', `--spreadsheet is for csv, not ${format}`, 'add --format csv')
-  const kind = given === undefined ? columns : 'json'
-  return { format, compression: compress, columns: kind, fields: given, place, spreadsheet }
+  const kind = parsedFields === undefined ? columns : 'json'
+  return { format, compression: compress, columns: kind, fields: parsedFields, place, spreadsheet }
 }
 
 function filterOf(options: ReplayCommandOptions): RecordFilter | undefined {

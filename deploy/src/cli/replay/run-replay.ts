@@ -25,19 +25,19 @@ import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
-import { printAll, printDocument } from '../output/printer.ts'
+import { printDocument, printList } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standard-streams.ts'
 import { printTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { readPlan, savePlan } from './plan-file.ts'
-import { absentFieldWarnings, barLine, misfitWarnings, renderPlan, renderSummary } from './replay-report.ts'
-import { planReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
+import { absentFieldWarnings, misfitWarnings, progressBarLine, renderPlan, renderSummary } from './replay-report.ts'
+import { parseReplayRequest, type ReplayCommandOptions, type ReplayRequest } from './replay-request.ts'
 import { unreadTailWarning } from './unread-tail.ts'
 
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
-  const request = planReplayRequest(topics, options)
+  const request = parseReplayRequest(topics, options)
   printTimes(resolvedTimes(request), options)
   const shutdown = new ShutdownSignal()
   try {
@@ -66,7 +66,7 @@ async function run(
   if (unreadTail !== null) printWarning(unreadTail, options.output)
   if (options.dryRun === true) return printPlan(manifest, options)
   const bar = new ProgressLine(process.stderr, options.output)
-  let last: ReplayProgress | null = null
+  let lastProgress: ReplayProgress | null = null
   try {
     const summary = await replay({
       filter: request.filter,
@@ -81,22 +81,22 @@ async function run(
       request: plan.planOptions,
       signal,
       onProgress: (progress) => {
-        last = progress
-        if (options.quiet !== true) bar.show(barLine(progress), progress)
+        lastProgress = progress
+        if (options.quiet !== true) bar.show(progressBarLine(progress), progress)
       },
     })
     bar.stop()
     if (options.quiet !== true) printSummary(summary, request, options)
     const warnings = [...absentFieldWarnings(summary), ...(options.quiet === true ? misfitWarnings(summary) : [])]
     for (const warning of warnings) printWarning(warning, options.output)
-    if (!summary.isComplete) throw incomplete(summary, request)
+    if (!summary.isComplete) throw incompleteError(summary, request)
   } catch (error) {
     bar.stop()
-    throw signal.aborted ? interrupted(last, request) : error
+    throw signal.aborted ? replayInterruptedError(lastProgress, request) : error
   }
 }
 
-/** Formats the resolved times, because a time without a zone is local. */
+/** Formats the time options with their UTC offset, so that the user sees which time zone was assumed. */
 function resolvedTimes({ from, to, filter }: ReplayRequest): (string | null)[] {
   const text = (option: string, timestamp: number | Date | undefined): string | null =>
     timestamp === undefined ? null : `${option} is ${formatTimestamp(Number(timestamp))}`
@@ -132,19 +132,19 @@ async function findPlan(
 ): Promise<FoundPlan> {
   const { plan, resume, from, to, partition, splits, splitSize, clamp } = options
   const dir = checkpointDirOf(request)
-  const begun = resume === true && dir !== null ? readCheckpoint(dir) : null
+  const checkpoint = resume === true && dir !== null ? readCheckpoint(dir) : null
   // A plan contains all options of the first run, so any replay with the same plan may continue it.
-  if (plan !== undefined) return { manifest: await readPlan(plan), planOptions: begun?.request ?? {} }
-  if (begun !== null) {
-    checkTopics(dir ?? '', request.topics, begun.manifest)
+  if (plan !== undefined) return { manifest: await readPlan(plan), planOptions: checkpoint?.request ?? {} }
+  if (checkpoint !== null) {
+    checkTopics(dir ?? '', request.topics, checkpoint.manifest)
     // Omitted options keep their previous values.
     const specified = { from, to, partition }
     const given = Object.entries(specified).filter(([, value]) => value !== undefined)
-    const [unknown] = given.filter(([name]) => !(name in begun.request))
+    const [unknown] = given.filter(([name]) => !(name in checkpoint.request))
     if (unknown !== undefined) {
       throw usageError(`--${unknown[0]} is fixed by the plan of the replay in ${dir}`, 'omit it')
     }
-    return { manifest: begun.manifest, planOptions: { ...begun.request, ...Object.fromEntries(given) } }
+    return { manifest: checkpoint.manifest, planOptions: { ...checkpoint.request, ...Object.fromEntries(given) } }
   }
   if (request.topics.length === 0) throw usageError('there is no replay to resume', 'name the topics to read')
   const manifest = await planReplay(source, {
@@ -162,9 +162,9 @@ async function findPlan(
 }
 
 function checkTopics(dir: string, named: readonly string[], { topics }: ReplayManifest): void {
-  const begun = topics.map(({ topic }) => topic).sort()
-  if (named.length === 0 || isDeepStrictEqual([...named].sort(), begun)) return
-  const message = `the checkpoint in ${dir} is for ${begun.join(', ')}, not for ${named.join(', ')}`
+  const checkpointTopics = topics.map(({ topic }) => topic).sort()
+  if (named.length === 0 || isDeepStrictEqual([...named].sort(), checkpointTopics)) return
+  const message = `the checkpoint in ${dir} is for ${checkpointTopics.join(', ')}, not for ${named.join(', ')}`
   throw new StratalogError('CHECKPOINT_MISMATCH', message, { metadata: { path: dir } })
 }
 
@@ -180,17 +180,17 @@ async function sinkOf(
   options: ReplayCommandOptions,
   signal: AbortSignal,
 ): Promise<{ sink: ReplaySink; checkpointDir?: string }> {
-  const { target, form } = request
-  if (target.kind === 'files') return { sink: { kind: 'files', dir: target.dir, ...form } }
-  if (target.kind === 'stdout') return { sink: { kind: 'text', ...form, write: writeRecordData } }
+  const { target, outputFormat } = request
+  if (target.kind === 'files') return { sink: { kind: 'files', dir: target.dir, ...outputFormat } }
+  if (target.kind === 'stdout') return { sink: { kind: 'text', ...outputFormat, write: writeRecordData } }
   if (client === null) throw new Error('writing a topic requires a client')
-  const { copyInto } = await import('./copy-into.ts')
-  const sink = await copyInto(client, target, manifest, options.output, signal)
+  const { createTopicSink } = await import('./copy-into.ts')
+  const sink = await createTopicSink(client, target, manifest, options.output, signal)
   return target.checkpointDir === null ? { sink } : { sink, checkpointDir: target.checkpointDir }
 }
 
 function printPlan(manifest: ReplayManifest, { output }: ReplayCommandOptions): void {
-  if (output === 'jsonl') printAll(manifest.splits, () => '', output)
+  if (output === 'jsonl') printList(manifest.splits, () => '', output)
   else printDocument(manifest, () => renderPlan(manifest), output)
 }
 
@@ -202,7 +202,7 @@ function printSummary(summary: ReplaySummary, { target }: ReplayRequest, { outpu
 }
 
 /** Creates the error for a replay that has ended with some records missing from the output. */
-function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRequest): CommandError {
+function incompleteError({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRequest): CommandError {
   const lost = gaps.filter(({ cause }) => cause === 'corrupt' || cause === 'deleted')
   const missingCount = lost.reduce((sum, gap) => sum + gap.missingCount, 0)
   const [first] = lost
@@ -212,12 +212,12 @@ function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRe
     ...(missingCount === 0 ? [] : [`${counted(missingCount, 'record')} skipped${location}`]),
     ...(rejectedCount === 0 ? [] : [`${counted(rejectedCount, 'record')} did not fit the columns`]),
   ]
-  const where = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
-  return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, where, EXIT_STATUS.unhealthy)
+  const hint = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
+  return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, hint, EXIT_STATUS.unhealthy)
 }
 
 /** Creates the error for Ctrl-C. It reports finished splits, because `--resume` rereads unfinished ones. */
-function interrupted(progress: ReplayProgress | null, request: ReplayRequest): CommandError {
+function replayInterruptedError(progress: ReplayProgress | null, request: ReplayRequest): CommandError {
   const hint =
     checkpointDirOf(request) === null
       ? 'start again; with --out, or with --into and --checkpoint, a replay can be resumed'
@@ -229,7 +229,7 @@ function interrupted(progress: ReplayProgress | null, request: ReplayRequest): C
 }
 
 /** Maps library option names in error messages to CLI flags. */
-const OPTIONS: readonly (readonly [RegExp, string])[] = [
+const CLI_FLAGS_BY_OPTION: readonly (readonly [RegExp, string])[] = [
   [/\bonDeleted "skip"/g, '--skip-deleted'],
   [/\bonOutOfRange 'clamp'/g, '--clamp'],
   [/\bskipCorrupt\b/g, '--skip-corrupt'],
@@ -238,7 +238,7 @@ const OPTIONS: readonly (readonly [RegExp, string])[] = [
 
 function withCliFlags(error: unknown): unknown {
   if (!isStratalogError(error)) return error
-  const hint = OPTIONS.reduce((text, [pattern, option]) => text.replace(pattern, option), error.hint)
+  const hint = CLI_FLAGS_BY_OPTION.reduce((text, [pattern, option]) => text.replace(pattern, option), error.hint)
   if (hint === error.hint) return error
   const { code, message, topic, partition, metadata } = error
   return new StratalogError(code, message, {

@@ -4,9 +4,10 @@ import { counted, isStratalogError } from '@stratalog/proto'
 import type { Warning } from '../output/warning.ts'
 
 /**
- * The checkpoint of committed offsets lags by about a second. After a crash, acknowledged records may lie beyond it.
+ * Checks for records beyond the broker's checkpoint of committed offsets. That checkpoint lags by about a second, so
+ * after a crash, acknowledged records may lie beyond it.
  *
- * @param source reads `directory` up to that checkpoint.
+ * @param source the source that reads `directory` up to that checkpoint.
  * @returns a warning, or null if no planned partition has records beyond the checkpoint.
  */
 export async function unreadTailWarning(
@@ -17,14 +18,14 @@ export async function unreadTailWarning(
   const planned = manifest.topics.flatMap(({ topic, partitions }) =>
     partitions.map((partition) => ({ topic, ...partition })),
   )
-  const whole = folderSource(directory, { unsafeToLogEnd: true })
+  const sourceToLogEnd = folderSource(directory, { unsafeToLogEnd: true })
   const tails: string[] = []
   for (const { topic, partition, endOffset } of planned) {
     try {
       const [committed] = await source.bounds([{ topic, partition }])
-      // The plan ends earlier on purpose, or a running broker has moved on since.
+      // Skip the partition if the plan ends before the checkpoint on purpose, or a running broker has advanced it.
       if (endOffset !== committed!.visibleEnd) continue
-      const [written] = await whole.bounds([{ topic, partition }])
+      const [written] = await sourceToLogEnd.bounds([{ topic, partition }])
       if (written!.visibleEnd > endOffset) tails.push(`${topic}-${partition} from offset ${endOffset}`)
     } catch (error) {
       // Ignore an unreadable partition here, because the replay itself will report it.

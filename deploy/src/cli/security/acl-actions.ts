@@ -7,17 +7,17 @@ import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
-import { left, renderTable } from '../output/table.ts'
+import { leftColumn, renderTable } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { aclFilters, type FilterOptions, type NewAclOptions, newAcls } from './acl-plan.ts'
 
 const COLUMNS = [
-  left<Acl>('RESOURCE', ({ resourceType }) => resourceType),
-  left<Acl>('NAME', ({ name, pattern }) => (pattern === 'prefixed' ? `${name}...` : name)),
-  left<Acl>('USER', ({ principal }) => principal.replace(/^User:/, '')),
-  left<Acl>('PERMISSION', ({ permission }) => permission),
-  left<Acl>('OPERATION', ({ operation }) => operation),
-  left<Acl>('FROM', ({ host }) => host),
+  leftColumn<Acl>('RESOURCE', ({ resourceType }) => resourceType),
+  leftColumn<Acl>('NAME', ({ name, pattern }) => (pattern === 'prefixed' ? `${name}...` : name)),
+  leftColumn<Acl>('USER', ({ principal }) => principal.replace(/^User:/, '')),
+  leftColumn<Acl>('PERMISSION', ({ permission }) => permission),
+  leftColumn<Acl>('OPERATION', ({ operation }) => operation),
+  leftColumn<Acl>('FROM', ({ host }) => host),
 ]
 
 export async function addAcls(options: ClusterOptions & NewAclOptions): Promise<void> {

@@ -31,12 +31,13 @@ interface Resource {
   readonly name: string
 }
 
+/** The operations that `--producer` or `--consumer` allows on each type of resource. */
 type Shortcut = Readonly<Partial<Record<ResourceType, readonly AclOperation[]>>>
 
 /** The same operations as in `kafka-acls`. */
 const PRODUCER: Shortcut = { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] }
 const CONSUMER: Shortcut = { topic: ['read', 'describe'], group: ['read'] }
-const CLUSTER = 'kafka-cluster'
+const CLUSTER_RESOURCE_NAME = 'kafka-cluster'
 
 /** Errors: USAGE if the options lack a user, a resource or an operation. */
 export function newAcls(options: NewAclOptions): NewAcl[] {
@@ -59,10 +60,10 @@ export function newAcls(options: NewAclOptions): NewAcl[] {
   return resources.flatMap(({ resourceType, name }) => {
     const operations = new Set([...operation, ...shortcuts.flatMap((shortcut) => shortcut[resourceType] ?? [])])
     // The cluster resource has a fixed name, so `--prefix` does not apply to it.
-    const where = { resourceType, name, pattern: resourceType === 'cluster' ? 'literal' : pattern } as const
+    const resourcePattern = { resourceType, name, pattern: resourceType === 'cluster' ? 'literal' : pattern } as const
     return users.flatMap((user) =>
       host.flatMap((address) =>
-        Array.from(operations, (each) => ({ ...where, ...user, host: address, operation: each })),
+        Array.from(operations, (each) => ({ ...resourcePattern, ...user, host: address, operation: each })),
       ),
     )
   })
@@ -78,31 +79,31 @@ function checkShortcuts({ producer, consumer, deny, operation }: NewAclOptions, 
   if (consumer && !(has('topic') && has('group'))) {
     throw usageError('--consumer needs a topic and a group', "give --topic and --group, which may be '*'")
   }
-  const useless = resources.find(({ resourceType }) => {
+  const resourceWithoutOperation = resources.find(({ resourceType }) => {
     const isUsed = (producer && PRODUCER[resourceType]) || (consumer && CONSUMER[resourceType])
     return operation === undefined && !isUsed
   })
-  if (useless !== undefined) {
-    const text = `no operation given for ${useless.resourceType} ${useless.name}`
+  if (resourceWithoutOperation !== undefined) {
+    const text = `no operation given for ${resourceWithoutOperation.resourceType} ${resourceWithoutOperation.name}`
     throw usageError(text, 'add --operation, or omit that resource')
   }
 }
 
 /**
  * Returns one filter per combination of options; without options, one that matches all ACLs.
- * @param pattern applies to names without `--prefix`.
+ * @param pattern the pattern type for resource names if `--prefix` is not given.
  */
 export function aclFilters(options: FilterOptions, pattern: 'match' | 'literal'): AclFilter[] {
   const resources: readonly Partial<Resource>[] = resourcesOf(options)
   const { user, operation, prefix, permission, host } = options
-  return orAny(resources).flatMap((resource) => {
-    const names = resource.name === undefined ? {} : { pattern: prefix ? ('prefixed' as const) : pattern }
-    return orAny((user ?? []).map((name) => ({ principal: principalOf(name) }))).flatMap((who) =>
-      orAny((operation ?? []).map((each) => ({ operation: each }))).map((what) => ({
+  return orMatchAll(resources).flatMap((resource) => {
+    const patternFilter = resource.name === undefined ? {} : { pattern: prefix ? ('prefixed' as const) : pattern }
+    return orMatchAll((user ?? []).map((name) => ({ principal: principalOf(name) }))).flatMap((principalFilter) =>
+      orMatchAll((operation ?? []).map((each) => ({ operation: each }))).map((operationFilter) => ({
         ...resource,
-        ...names,
-        ...who,
-        ...what,
+        ...patternFilter,
+        ...principalFilter,
+        ...operationFilter,
         ...(permission === undefined ? {} : { permission }),
         ...(host === undefined ? {} : { host }),
       })),
@@ -110,7 +111,7 @@ export function aclFilters(options: FilterOptions, pattern: 'match' | 'literal')
   })
 }
 
-function orAny<Part extends object>(parts: readonly Part[]): readonly Partial<Part>[] {
+function orMatchAll<Part extends object>(parts: readonly Part[]): readonly Partial<Part>[] {
   return parts.length === 0 ? [{}] : parts
 }
 
@@ -119,7 +120,7 @@ function resourcesOf({ topic = [], group = [], transactionalId = [], cluster }: 
     ...topic.map((name) => ({ resourceType: 'topic' as const, name })),
     ...group.map((name) => ({ resourceType: 'group' as const, name })),
     ...transactionalId.map((name) => ({ resourceType: 'transactional-id' as const, name })),
-    ...(cluster ? [{ resourceType: 'cluster' as const, name: CLUSTER }] : []),
+    ...(cluster ? [{ resourceType: 'cluster' as const, name: CLUSTER_RESOURCE_NAME }] : []),
   ]
 }
 

@@ -14,7 +14,7 @@ export interface AddressChange {
 
 export interface UpdatedSettings {
   readonly text: string
-  /** Settings that the change affects but that were edited by hand, as `name = "value"` with the generated value. */
+  /** Settings that were not updated because they were edited by hand. Each is `name = "generated value"`. */
   readonly skipped: readonly string[]
 }
 

@@ -7,7 +7,7 @@ export interface BrokerHost {
   /** The advertised host for clients and peers; IPv6 without brackets. */
   readonly host: string
   readonly port: number
-  /** DNS names and IP addresses by which it is reached, `host` first. */
+  /** DNS names and IP addresses by which the broker is reached, `host` first. */
   readonly names: readonly string[]
 }
 
@@ -22,11 +22,11 @@ export function parseBrokerHosts(texts: readonly string[]): BrokerHost[] {
   const brokers = texts.map(parseBrokerHost).sort((a, b) => a.brokerId - b.brokerId)
   brokers.forEach(({ brokerId, host, port }, index) => {
     if (brokers[index - 1]?.brokerId === brokerId) throw usageError(`broker ${brokerId} is named twice`, HINT)
-    const neighbours = brokers.filter((other) => other.brokerId !== brokerId && other.host === host)
-    if (neighbours.some((other) => other.port === port)) {
+    const sameHostBrokers = brokers.filter((other) => other.brokerId !== brokerId && other.host === host)
+    if (sameHostBrokers.some((other) => other.port === port)) {
       throw usageError(`two brokers have the address ${host}:${port}`, 'give brokers on one host different ports')
     }
-    if (neighbours.some((other) => other.port === peerPort(port))) {
+    if (sameHostBrokers.some((other) => other.port === peerPort(port))) {
       const text = `${host}:${peerPort(port)} is both the peer address of broker ${brokerId} and the client address of another broker`
       throw usageError(text, `give brokers on one host ports that are not ${PEER_PORT_OFFSET} apart`)
     }
@@ -40,11 +40,11 @@ export function peerPort(port: number): number {
 }
 
 function parseBrokerHost(text: string): BrokerHost {
-  const [, id = '', rest = ''] = /^(\d{1,5})=(.+)$/.exec(text) ?? []
+  const [, id = '', addressAndNames = ''] = /^(\d{1,5})=(.+)$/.exec(text) ?? []
   const brokerId = Number(id)
   if (id === '' || brokerId > BROKER_ID_MAX)
     throw usageError(`invalid value ${JSON.stringify(text)} for --broker`, HINT)
-  const [address = '', ...others] = rest.split(',').map((part) => part.trim())
+  const [address = '', ...otherNames] = addressAndNames.split(',').map((part) => part.trim())
   const { host, port } = parseAddress(address, `--broker ${text}`)
-  return { brokerId, host, port, names: [...new Set([host, ...others])] }
+  return { brokerId, host, port, names: [...new Set([host, ...otherNames])] }
 }

@@ -15,10 +15,10 @@ export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterRecord)
   return [
     `# Broker ${brokerId}. Start it with: stratalog broker --config broker.toml --data DIR`,
     '# Paths are relative to this file.',
-    ...settings({ 'broker.id': brokerId, 'cluster.id': cluster.clusterId, ...addressSettings(broker, cluster) }),
+    ...settingLines({ 'broker.id': brokerId, 'cluster.id': cluster.clusterId, ...addressSettings(broker, cluster) }),
     '',
     '# Authentication and authorization.',
-    ...settings({
+    ...settingLines({
       tls: 'required',
       'tls.cert.file': 'broker.pem',
       'tls.key.file': 'broker.key',
@@ -55,7 +55,7 @@ function peerAddress({ host, port }: BrokerHost): string {
   return address(host, peerPort(port))
 }
 
-/** A broker that is advertised at a loopback address listens only there. */
+/** Returns the address to listen on: all interfaces, unless the broker is advertised at a loopback address. */
 function listenAddress(host: string, port: number): string {
   if (host === 'localhost' || host.startsWith('127.') || host === '::1') return address(host, port)
   return isIPv6(host) ? `[::]:${port}` : `0.0.0.0:${port}`
@@ -65,7 +65,7 @@ function address(host: string, port: number): string {
   return `${isIPv6(host) ? `[${host}]` : host}:${port}`
 }
 
-/** JSON strings are valid TOML strings. */
-function settings(values: Readonly<Record<string, string | number>>): string[] {
+/** Renders settings as TOML lines. Values are quoted as JSON, because JSON strings are valid TOML strings. */
+function settingLines(values: Readonly<Record<string, string | number>>): string[] {
   return Object.entries(values).map(([name, value]) => `${name} = ${JSON.stringify(value)}`)
 }

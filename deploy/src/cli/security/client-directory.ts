@@ -16,17 +16,17 @@ const PROFILES = ['client.env', 'client.properties'] as const
 
 export async function writeClient(
   directory: SecurityDirectory,
-  authority: KeyedCertificate,
+  ca: KeyedCertificate,
   cluster: ClusterRecord,
   { name, days, password }: NewClient,
 ): Promise<void> {
-  const certificate = issueClientCertificate(authority, { name, days })
+  const certificate = issueClientCertificate(ca, { name, days })
   const proof = password === null ? certificate : { user: name, password }
-  const file = { bootstrap: bootstrapOf(cluster), ca: authority.certificate, proof }
+  const file = { bootstrap: bootstrapOf(cluster), ca: ca.certificate, proof }
   await directory.write(name, {
     'client.key': certificate.key,
     'client.pem': certificate.certificate,
-    'ca.pem': authority.certificate,
+    'ca.pem': ca.certificate,
     'client.env': renderProfile(file),
     'client.properties': renderJavaProperties(file),
   })
@@ -37,15 +37,15 @@ export async function writeClient(
  */
 export async function renewClient(
   directory: SecurityDirectory,
-  authority: KeyedCertificate,
+  ca: KeyedCertificate,
   cluster: ClusterRecord,
   { name, days }: Omit<NewClient, 'password'>,
 ): Promise<void> {
   const profile = await directory.readIfPresent(`${name}/client.env`)
   if (profile?.includes('STRATALOG_TLS_CERT=')) {
-    return await writeClient(directory, authority, cluster, { name, days, password: null })
+    return await writeClient(directory, ca, cluster, { name, days, password: null })
   }
-  const { key, certificate } = issueClientCertificate(authority, { name, days })
+  const { key, certificate } = issueClientCertificate(ca, { name, days })
   await directory.write(name, { 'client.key': key, 'client.pem': certificate })
 }
 

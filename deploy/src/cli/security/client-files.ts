@@ -29,7 +29,7 @@ export function renderProfile({ bootstrap, ca, proof }: ClientFile): string {
 }
 
 export function renderJavaProperties({ bootstrap, ca, proof }: ClientFile): string {
-  const login =
+  const authProperties =
     'user' in proof
       ? {
           'security.protocol': 'SASL_SSL',
@@ -44,7 +44,7 @@ export function renderJavaProperties({ bootstrap, ca, proof }: ClientFile): stri
         }
   const values = {
     'bootstrap.servers': bootstrap,
-    ...login,
+    ...authProperties,
     'ssl.truststore.type': 'PEM',
     'ssl.truststore.certificates': ca,
   }

@@ -26,38 +26,40 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   }
   for (const name of newClients) checkClientName(name)
   const directory = new SecurityDirectory(dir)
-  const [authority, before] = [await directory.authority(), await directory.cluster()]
-  const named = parseBrokerHosts(broker)
-  const cluster = withBrokers(before, named)
+  const [ca, before] = [await directory.readCa(), await directory.readCluster()]
+  const namedBrokers = parseBrokerHosts(broker)
+  const cluster = withBrokers(before, namedBrokers)
   const { clusterId } = cluster
   // All certificates are issued before the first write, so that an invalid host name changes nothing.
-  const issued = (renew ? allBrokers(cluster) : named).map((each) => ({
+  const issued = (renew ? allBrokers(cluster) : namedBrokers).map((each) => ({
     each,
-    ...issueBrokerCertificate(authority, { ...each, clusterId, hosts: each.names, days }),
+    ...issueBrokerCertificate(ca, { ...each, clusterId, hosts: each.names, days }),
   }))
   for (const { each, key, certificate } of issued) {
-    const owner = `broker-${each.brokerId}`
-    await directory.write(owner, { 'broker.key': key, 'broker.pem': certificate })
+    const brokerDirectory = `broker-${each.brokerId}`
+    await directory.write(brokerDirectory, { 'broker.key': key, 'broker.pem': certificate })
     // Keep an existing `ca.pem`, because during a CA rotation it holds both CAs.
-    if (!(await directory.has(`${owner}/ca.pem`))) await directory.write(owner, { 'ca.pem': authority.certificate })
-    if (await directory.has(`${owner}/broker.toml`)) continue
-    await directory.write(owner, { 'broker.toml': renderBrokerSettings(each, cluster) })
+    if (!(await directory.has(`${brokerDirectory}/ca.pem`)))
+      await directory.write(brokerDirectory, { 'ca.pem': ca.certificate })
+    if (await directory.has(`${brokerDirectory}/broker.toml`)) continue
+    await directory.write(brokerDirectory, { 'broker.toml': renderBrokerSettings(each, cluster) })
   }
-  const existing = (await directory.clients()).filter((name) => !newClients.includes(name))
-  const settings = broker.length === 0 && !renew ? [] : await updateBrokerSettings(directory, before, cluster, output)
-  const profiles = await Promise.all(existing.map((name) => updateBootstrap(directory, name, before, cluster)))
+  const existing = (await directory.listClients()).filter((name) => !newClients.includes(name))
+  const changedSettingsFiles =
+    broker.length === 0 && !renew ? [] : await updateBrokerSettings(directory, before, cluster, output)
+  const changedProfiles = await Promise.all(existing.map((name) => updateBootstrap(directory, name, before, cluster)))
   await directory.write('.', { 'cluster.json': renderCluster(cluster) })
   const renewed = renew ? existing : []
-  for (const name of renewed) await renewClient(directory, authority, cluster, { name, days })
-  for (const name of newClients) await writeClient(directory, authority, cluster, { name, days, password: null })
+  for (const name of renewed) await renewClient(directory, ca, cluster, { name, days })
+  for (const name of newClients) await writeClient(directory, ca, cluster, { name, days, password: null })
 
   const brokers = issued.map(({ each }) => `broker-${each.brokerId}`)
-  const updated = [...settings, ...profiles.flat()]
+  const updated = [...changedSettingsFiles, ...changedProfiles.flat()]
   reportWritten({ dir, clusterId, brokers, clients: [...renewed, ...newClients], updated }, output, [
     ...(brokers.length === 0
       ? []
       : ['A running broker loads a new certificate within ten seconds after it is copied to its directory.']),
-    ...(settings.length === 0 ? [] : ['A changed broker.toml takes effect when that broker restarts.']),
+    ...(changedSettingsFiles.length === 0 ? [] : ['A changed broker.toml takes effect when that broker restarts.']),
   ])
 }
 
@@ -75,8 +77,8 @@ async function updateBrokerSettings(
   const changed: string[] = []
   for (const previous of allBrokers(before)) {
     const broker = allBrokers(after).find(({ brokerId }) => brokerId === previous.brokerId)!
-    const owner = `broker-${broker.brokerId}`
-    const path = `${owner}/broker.toml`
+    const brokerDirectory = `broker-${broker.brokerId}`
+    const path = `${brokerDirectory}/broker.toml`
     const original = await directory.readIfPresent(path)
     if (original === null) continue
     const { text, skipped } = updateAddresses(original, {
@@ -89,16 +91,17 @@ async function updateBrokerSettings(
       printWarning({ code: 'SETTINGS_NOT_UPDATED', message, hint: `check them against ${skipped.join(', ')}` }, output)
     }
     if (text === original) continue
-    await directory.write(owner, { 'broker.toml': text })
+    await directory.write(brokerDirectory, { 'broker.toml': text })
     changed.push(path)
   }
   return changed
 }
 
-/** A broker that is named again gets the new address. */
-function withBrokers(cluster: ClusterRecord, named: readonly BrokerHost[]): ClusterRecord {
+/** Adds the named brokers to the cluster record. A broker that is already listed gets the new address. */
+function withBrokers(cluster: ClusterRecord, namedBrokers: readonly BrokerHost[]): ClusterRecord {
   const { clusterId, founders, joined } = cluster
-  const newest = (known: BrokerHost): BrokerHost => named.find(({ brokerId }) => brokerId === known.brokerId) ?? known
-  const added = named.filter(({ brokerId }) => allBrokers(cluster).every((known) => known.brokerId !== brokerId))
-  return { clusterId, founders: founders.map(newest), joined: [...joined.map(newest), ...added] }
+  const withNewAddress = (known: BrokerHost): BrokerHost =>
+    namedBrokers.find(({ brokerId }) => brokerId === known.brokerId) ?? known
+  const added = namedBrokers.filter(({ brokerId }) => allBrokers(cluster).every((known) => known.brokerId !== brokerId))
+  return { clusterId, founders: founders.map(withNewAddress), joined: [...joined.map(withNewAddress), ...added] }
 }

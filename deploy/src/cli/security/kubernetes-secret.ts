@@ -2,20 +2,21 @@
 import { writeOutput } from '../output/standard-streams.ts'
 import { allBrokers, SecurityDirectory } from './security-directory.ts'
 
-/** Prints a manifest with the keys `broker-ID.FILE`. It has neither the CA's key nor any client's. */
+/** Prints a manifest with the keys `broker-ID.FILE`. It contains neither the CA's key nor any client key. */
 export async function printKubernetesSecret({ dir }: { readonly dir: string }): Promise<void> {
   const directory = new SecurityDirectory(dir)
   const data: Record<string, string> = {}
-  for (const { brokerId } of allBrokers(await directory.cluster())) {
-    const owner = `broker-${brokerId}`
+  for (const { brokerId } of allBrokers(await directory.readCluster())) {
+    const brokerDirectory = `broker-${brokerId}`
     // The directory of a decommissioned broker may have been deleted.
-    if (!(await directory.has(owner))) continue
+    if (!(await directory.has(brokerDirectory))) continue
     const add = (file: string, text: string): void => {
-      data[`${owner}.${file}`] = Buffer.from(text).toString('base64')
+      data[`${brokerDirectory}.${file}`] = Buffer.from(text).toString('base64')
     }
-    for (const file of ['broker.pem', 'broker.key', 'ca.pem']) add(file, await directory.read(`${owner}/${file}`))
-    // Every pod mounts this file, but only the founders need the password, and only at their first start.
-    add('admin.password', (await directory.readIfPresent(`${owner}/admin.password`)) ?? '')
+    for (const file of ['broker.pem', 'broker.key', 'ca.pem'])
+      add(file, await directory.read(`${brokerDirectory}/${file}`))
+    // Every pod mounts this file, but only the cluster's initial brokers need the password, at their first start.
+    add('admin.password', (await directory.readIfPresent(`${brokerDirectory}/admin.password`)) ?? '')
   }
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'stratalog-brokers' }, type: 'Opaque', data }
   writeOutput(`${JSON.stringify(secret, null, 2)}\n`)

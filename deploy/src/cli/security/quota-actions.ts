@@ -5,7 +5,7 @@ import { CommandError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
-import { left, right } from '../output/table.ts'
+import { leftColumn, rightColumn } from '../output/table.ts'
 
 interface EntityOptions extends ClusterOptions {
   readonly user?: string
@@ -48,11 +48,11 @@ export async function listQuotas(options: ClusterOptions): Promise<void> {
     return value === undefined ? '-' : limitText(key, value)
   }
   const columns = [
-    left<EntityQuotas>('FOR', ({ entity }) => entityText(entity)),
-    right('PRODUCER', limit('producer_byte_rate')),
-    right('CONSUMER', limit('consumer_byte_rate')),
-    right('CHANGES', limit('controller_mutation_rate')),
-    right('CONNECTIONS', limit('connection_creation_rate')),
+    leftColumn<EntityQuotas>('FOR', ({ entity }) => entityText(entity)),
+    rightColumn('PRODUCER', limit('producer_byte_rate')),
+    rightColumn('CONSUMER', limit('consumer_byte_rate')),
+    rightColumn('CHANGES', limit('controller_mutation_rate')),
+    rightColumn('CONNECTIONS', limit('connection_creation_rate')),
   ]
   printListing(entities, columns, options.output)
 }
@@ -72,13 +72,13 @@ export async function removeQuotas(options: EntityOptions & { readonly key?: rea
   })
 }
 
-/** Errors: USAGE. */
+/** Builds the quota entity from the options. Errors: USAGE if none is given, or if options conflict. */
 function entityOf(options: EntityOptions): QuotaEntity {
   const { user, userDefaults, client, clientDefaults, ip, ipDefaults } = options
   const entity = {
-    ...named('user', 'user', user, userDefaults),
-    ...named('client', 'clientId', client, clientDefaults),
-    ...named('ip', 'ip', ip, ipDefaults),
+    ...entityPart('user', 'user', user, userDefaults),
+    ...entityPart('client', 'clientId', client, clientDefaults),
+    ...entityPart('ip', 'ip', ip, ipDefaults),
   }
   if (Object.keys(entity).length > 0) return entity
   throw usageError(
@@ -87,7 +87,7 @@ function entityOf(options: EntityOptions): QuotaEntity {
   )
 }
 
-function named(
+function entityPart(
   flag: string,
   field: keyof QuotaEntity,
   name: string | undefined,

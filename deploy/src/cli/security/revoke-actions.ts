@@ -21,7 +21,7 @@ import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
-import { type Column, left } from '../output/table.ts'
+import { type Column, leftColumn } from '../output/table.ts'
 
 interface SelectionOptions extends ClusterOptions {
   readonly cert?: readonly string[]
@@ -44,14 +44,14 @@ interface RevocationRow {
 }
 
 const COLUMNS: readonly Column<RevocationRow>[] = [
-  left('ID', ({ id }) => id),
-  left('REVOKES', ({ revokes }) => revokes),
+  leftColumn('ID', ({ id }) => id),
+  leftColumn('REVOKES', ({ revokes }) => revokes),
 ]
 const SELECTION_HINT = 'give --cert FILE, --serial HEX, --broker ID or --client NAME'
 
 export async function revokeCertificates(options: RevokeOptions): Promise<void> {
   const { dryRun: validateOnly, yes, output } = options
-  const revocations = [...(await singleRevocations(options)), ...(await ownerRevocations(options))]
+  const revocations = [...(await certificateRevocations(options)), ...(await ownerRevocations(options))]
   if (revocations.length === 0) throw usageError('no certificate given', SELECTION_HINT)
   const rows = revocations.map(rowOf)
   const summary = rows.map(({ revokes }) => revokes).join('; ')
@@ -60,9 +60,10 @@ export async function revokeCertificates(options: RevokeOptions): Promise<void> 
     await confirm({ warning, name: 'revoke', declinedMessage: 'nothing was revoked' }, yes === true)
   }
   await withClient(options, async ({ admin, metadata }) => {
-    // Fetch all broker addresses first. A broker cannot revoke its own certificate, so another one may have to.
+    // Fetch all broker addresses first. A broker cannot revoke its own certificate, so the request may
+    // have to go to another broker.
     await metadata.refresh([])
-    await admin.alterBrokerConfig(null, { set: changeOf('+', revocations), validateOnly })
+    await admin.alterBrokerConfig(null, { set: revocationConfigChange('+', revocations), validateOnly })
   })
   const sentence = `${validateOnly ? 'can be revoked' : 'revoked'}: ${summary}`
   printDone(sentence, { revoked: !validateOnly, revocations: rows }, output)
@@ -71,7 +72,7 @@ export async function revokeCertificates(options: RevokeOptions): Promise<void> 
 export async function unrevokeCertificates(ids: readonly string[], options: SelectionOptions): Promise<void> {
   const { dryRun: validateOnly, output } = options
   const wantedIds = ids.map(parseId).map(revocationId)
-  const selected = await singleRevocations(options)
+  const selected = await certificateRevocations(options)
   const names = ownersOf(options).map(({ commonName }) => commonName)
   if (wantedIds.length + selected.length + names.length === 0) {
     throw usageError('no revocation given', `${SELECTION_HINT}, or an id from \`stratalog security revocations\``)
@@ -79,11 +80,11 @@ export async function unrevokeCertificates(ids: readonly string[], options: Sele
   const removed = await withClient(options, async ({ admin }) => {
     const present = await readRevocations(admin)
     const found = [
-      ...wantedIds.flatMap((id) => matching(present, id, (entry) => revocationId(entry) === id)),
-      ...selected.flatMap((each) => matching(present, revocationId(each), (entry) => selects(each, entry))),
-      ...names.flatMap((name) => matching(present, name, (entry) => ownerOf(entry) === name)),
+      ...wantedIds.flatMap((id) => requireMatches(present, id, (entry) => revocationId(entry) === id)),
+      ...selected.flatMap((each) => requireMatches(present, revocationId(each), (entry) => selects(each, entry))),
+      ...names.flatMap((name) => requireMatches(present, name, (entry) => ownerOf(entry) === name)),
     ]
-    await admin.alterBrokerConfig(null, { set: changeOf('-', found), validateOnly })
+    await admin.alterBrokerConfig(null, { set: revocationConfigChange('-', found), validateOnly })
     return found.map(rowOf)
   })
   const summary = removed.map(({ revokes }) => revokes).join('; ')
@@ -101,10 +102,10 @@ export async function listRevocations(options: ClusterOptions): Promise<void> {
  * Returns the revocations for `--cert` and `--serial`. A certificate file is revoked by its key, which also covers
  * renewals with the same key.
  */
-async function singleRevocations({ cert = [], serial = [], issuer }: SelectionOptions): Promise<Revocation[]> {
+async function certificateRevocations({ cert = [], serial = [], issuer }: SelectionOptions): Promise<Revocation[]> {
   if (issuer !== undefined && serial.length === 0)
     throw usageError('--issuer applies only to --serial', 'add --serial HEX, or omit --issuer')
-  const issuerId = issuer === undefined ? '' : await readAuthorityId(issuer)
+  const issuerId = issuer === undefined ? '' : await readCaId(issuer)
   const certificates = await Promise.all(cert.map((path) => readIdentity(path)))
   return [...certificates.map(keyRevocation), ...serial.map((text) => serialRevocation(text, issuerId))]
 }
@@ -128,7 +129,10 @@ async function ownerRevocations(options: RevokeOptions): Promise<Revocation[]> {
   return revocations
 }
 
-/** The common name of a broker or client is also the name of its subdirectory. */
+/**
+ * Returns the common name and the certificate file of each `--broker` and `--client`. The common name is also the name
+ * of the subdirectory that holds the file.
+ */
 function ownersOf({ broker = [], client = [] }: SelectionOptions): { commonName: string; file: string }[] {
   return [
     ...broker.map((brokerId) => ({ commonName: `broker-${brokerId}`, file: 'broker.pem' })),
@@ -154,7 +158,7 @@ function parseId(id: string): Revocation {
 
 /**
  * Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID`.
- * @param hint for a file that cannot be read.
+ * @param hint replaces the default hint if the file cannot be read.
  */
 async function readCertificate(path: string, hint?: string): Promise<X509Certificate> {
   const bytes = await readFile(path).catch((cause: unknown) => {
@@ -168,7 +172,7 @@ async function readCertificate(path: string, hint?: string): Promise<X509Certifi
   }
 }
 
-async function readAuthorityId(path: string): Promise<string> {
+async function readCaId(path: string): Promise<string> {
   const certificate = await readCertificate(path)
   if (certificate.ca) return authorityIdOf(certificate)
   const hint = 'give --issuer the certificate of the CA that assigned the serial numbers'
@@ -187,19 +191,23 @@ async function readRevocations(admin: AdminClient): Promise<readonly Revocation[
   return new RevocationList(settings.find(({ key }) => key === REVOKED_CERTIFICATES)?.value ?? '').entries
 }
 
-function changeOf(sign: '+' | '-', revocations: readonly Revocation[]): Record<string, string> {
+function revocationConfigChange(sign: '+' | '-', revocations: readonly Revocation[]): Record<string, string> {
   return { [REVOKED_CERTIFICATES]: revocations.map((each) => sign + formatRevocation(each)).join(',') }
 }
 
 /** Errors: `NOT_FOUND` if no entry matches. */
-function matching(entries: readonly Revocation[], what: string, isMatch: (entry: Revocation) => boolean): Revocation[] {
+function requireMatches(
+  entries: readonly Revocation[],
+  description: string,
+  isMatch: (entry: Revocation) => boolean,
+): Revocation[] {
   const found = entries.filter(isMatch)
   if (found.length > 0) return found
   const hint = 'see `stratalog security revocations`'
-  throw new CommandError('NOT_FOUND', `there is no revocation of ${what}`, hint, EXIT_STATUS.notFound)
+  throw new CommandError('NOT_FOUND', `there is no revocation of ${description}`, hint, EXIT_STATUS.notFound)
 }
 
-/** `--serial` without `--issuer` selects that serial number under every CA. */
+/** Whether `selection` matches `entry`. `--serial` without `--issuer` matches that serial number under every CA. */
 function selects(selection: Revocation, entry: Revocation): boolean {
   const isAnyIssuer = selection.kind === 'serial' && selection.issuer === ''
   if (isAnyIssuer && entry.kind === 'serial') return entry.serial === selection.serial

@@ -36,30 +36,30 @@ export async function initSecurity({
     throw usageError(`invalid cluster id ${JSON.stringify(clusterId)}`, 'give up to 64 letters, digits, _ and -')
   }
   const cluster: ClusterRecord = { clusterId, founders: parseBrokerHosts(broker), joined: [] }
-  const authority = createClusterAuthority(clusterId)
+  const ca = createClusterAuthority(clusterId)
   const brokers = cluster.founders.map((each) => ({
     each,
-    certificate: issueBrokerCertificate(authority, { ...each, clusterId, hosts: each.names, days }),
+    certificate: issueBrokerCertificate(ca, { ...each, clusterId, hosts: each.names, days }),
   }))
   const directory = new SecurityDirectory(dir)
-  await directory.mustBeNew()
+  await directory.assertHasNoCa()
   await directory.hideFromGit()
   const password = randomBytes(PASSWORD_BYTES).toString('base64url')
   for (const { each, certificate } of brokers) {
     await directory.write(`broker-${each.brokerId}`, {
       'broker.key': certificate.key,
       'broker.pem': certificate.certificate,
-      'ca.pem': authority.certificate,
+      'ca.pem': ca.certificate,
       'admin.password': password,
       'broker.toml': renderBrokerSettings(each, cluster),
     })
   }
-  await writeClient(directory, authority, cluster, { name: ADMIN, days, password })
-  await directory.write('.', { 'cluster.json': renderCluster(cluster), 'ca.pem': authority.certificate })
-  // The CA key is written last, because its presence stops `security init` from running again after an interruption.
-  await directory.write('.', { 'ca.key': authority.key })
-  const owners = brokers.map(({ each }) => `broker-${each.brokerId}`)
-  reportWritten({ dir, clusterId, brokers: owners, clients: [ADMIN], updated: [] }, output, [
+  await writeClient(directory, ca, cluster, { name: ADMIN, days, password })
+  await directory.write('.', { 'cluster.json': renderCluster(cluster), 'ca.pem': ca.certificate })
+  // `security init` refuses to run once the CA key exists. Writing the key last lets an interrupted run be repeated.
+  await directory.write('.', { 'ca.key': ca.key })
+  const brokerDirectories = brokers.map(({ each }) => `broker-${each.brokerId}`)
+  reportWritten({ dir, clusterId, brokers: brokerDirectories, clients: [ADMIN], updated: [] }, output, [
     `Copy each broker's directory to its host, and start it there: stratalog broker --config broker.toml --data DIR`,
     `Then: stratalog cluster health --profile ${dir}/${ADMIN}/client.env`,
     `Take ${dir}/ca.key off this host and keep it safe: it can issue a certificate for any identity.`,

@@ -11,7 +11,7 @@ import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printListing } from '../output/printer.ts'
-import { type Column, left, right } from '../output/table.ts'
+import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 
 interface BrokerCheck {
   readonly brokerId: number
@@ -26,19 +26,19 @@ interface BrokerCheck {
 }
 
 const COLUMNS: readonly Column<BrokerCheck>[] = [
-  right('BROKER', ({ brokerId }) => brokerId),
-  left('ADDRESS', ({ address }) => address),
-  left('TLS', ({ tls }) => tls),
-  left('LOGIN', ({ login }) => login),
-  left('CERTIFICATE UNTIL', ({ validUntil }) => validUntil?.toISOString().slice(0, 10) ?? '-'),
-  left('PROBLEMS', ({ problems }) => problems.join('; ') || '-'),
+  rightColumn('BROKER', ({ brokerId }) => brokerId),
+  leftColumn('ADDRESS', ({ address }) => address),
+  leftColumn('TLS', ({ tls }) => tls),
+  leftColumn('LOGIN', ({ login }) => login),
+  leftColumn('CERTIFICATE UNTIL', ({ validUntil }) => validUntil?.toISOString().slice(0, 10) ?? '-'),
+  leftColumn('PROBLEMS', ({ problems }) => problems.join('; ') || '-'),
 ]
 const TIMEOUT_MS = 5_000
 const DAY_MS = 86_400_000
-/** The same threshold as in `cluster health`. */
+/** A certificate that expires within this many days is reported, as in `cluster health`. */
 const RENEWAL_DAYS = 30
 
-/** Errors: `NOT_SECURED` (status 6). */
+/** Prints the result for each broker. Errors: `NOT_SECURED` (status 6) if one has a problem or no known address. */
 export async function checkSecurity(options: ClusterOptions): Promise<void> {
   const access = findAccess(options, process.env)
   const { timeout = TIMEOUT_MS, output } = options
@@ -77,20 +77,20 @@ async function checkBroker(
   const validUntil = await certificateExpiry(address, timeoutMs)
   const acceptsPlaintext = plaintextError === null || plaintextError.code === 'SASL_AUTHENTICATION_FAILED'
   const ca = typeof tls === 'object' && tls.ca !== undefined ? { ca: tls.ca } : {}
-  const unauthenticated = acceptsPlaintext ? plaintextError : await attempt({ tls: ca })
-  const requiresAuthentication = unauthenticated?.code === 'SASL_AUTHENTICATION_FAILED'
+  const unauthenticatedError = acceptsPlaintext ? plaintextError : await attempt({ tls: ca })
+  const requiresAuthentication = unauthenticatedError?.code === 'SASL_AUTHENTICATION_FAILED'
   const isExpiring = validUntil !== null && validUntil.getTime() < Date.now() + RENEWAL_DAYS * DAY_MS
   const problems = [
     ...(configuredError === null ? [] : [configuredError.message]),
     ...(acceptsPlaintext ? ['connections without TLS are accepted'] : []),
-    ...(unauthenticated === null ? ['authentication is not required'] : []),
+    ...(unauthenticatedError === null ? ['authentication is not required'] : []),
     ...(isExpiring ? ['the certificate expires soon'] : []),
   ]
   return {
     brokerId,
     address: formatAddress(address),
     tls: validUntil !== null ? (acceptsPlaintext ? 'optional' : 'required') : acceptsPlaintext ? 'off' : 'unknown',
-    login: requiresAuthentication ? 'required' : unauthenticated === null ? 'not needed' : 'unknown',
+    login: requiresAuthentication ? 'required' : unauthenticatedError === null ? 'not needed' : 'unknown',
     validUntil,
     problems,
   }
@@ -121,10 +121,10 @@ function certificateExpiry({ host, port }: BrokerAddress, timeoutMs: number): Pr
   return new Promise((resolve) => {
     // This connection only reads the expiry date. `checkBroker` verifies trust on a separate connection.
     const socket = connect({ host, port, ...servername, ALPNProtocols: ['h2'], rejectUnauthorized: false })
-    const finish = (end: Date | null): void => {
+    const finish = (expiry: Date | null): void => {
       clearTimeout(timer)
       socket.destroy()
-      resolve(end)
+      resolve(expiry)
     }
     const timer = setTimeout(() => finish(null), timeoutMs)
     socket.once('secureConnect', () => finish(socket.getPeerX509Certificate()?.validToDate ?? null))

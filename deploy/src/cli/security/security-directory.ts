@@ -25,7 +25,7 @@ export interface ClusterRecord {
   readonly joined: readonly BrokerHost[]
 }
 
-const AUTHORITY_HINT = 'give the directory that `stratalog security init` wrote with --dir'
+const DIRECTORY_HINT = 'give the directory that `stratalog security init` wrote with --dir'
 
 export class SecurityDirectory {
   readonly path: string
@@ -35,7 +35,7 @@ export class SecurityDirectory {
   }
 
   /** Errors: `OUTPUT_EXISTS` if there is already a CA, because replacing it would invalidate its certificates. */
-  async mustBeNew(): Promise<void> {
+  async assertHasNoCa(): Promise<void> {
     if (!(await this.has('ca.key'))) return
     const hint = 'add brokers and clients with `stratalog security issue`, or give another directory with --dir'
     const message = `${this.path} already contains a cluster CA`
@@ -43,25 +43,25 @@ export class SecurityDirectory {
   }
 
   /** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
-  async authority(): Promise<KeyedCertificate> {
+  async readCa(): Promise<KeyedCertificate> {
     return { certificate: await this.read('ca.pem'), key: await this.read('ca.key') }
   }
 
-  async cluster(): Promise<ClusterRecord> {
+  async readCluster(): Promise<ClusterRecord> {
     const text = await this.read('cluster.json')
     try {
       return JSON.parse(text) as ClusterRecord
     } catch {
-      throw new CommandError('INPUT_INVALID', `${join(this.path, 'cluster.json')} is not JSON`, AUTHORITY_HINT)
+      throw new CommandError('INPUT_INVALID', `${join(this.path, 'cluster.json')} is not JSON`, DIRECTORY_HINT)
     }
   }
 
   /**
-   * Writes the files of one broker or client. Each is replaced atomically, because a broker may be reading it. All
-   * except certificates are readable only by their owner.
+   * Writes the files of one broker or client. Each file is replaced atomically, because a broker may be reading it.
+   * Files other than certificates are readable only by their owner.
    */
-  async write(owner: string, files: Readonly<Record<string, string>>): Promise<void> {
-    const directory = join(this.path, owner)
+  async write(subdirectory: string, files: Readonly<Record<string, string>>): Promise<void> {
+    const directory = join(this.path, subdirectory)
     try {
       await mkdir(directory, { recursive: true, mode: 0o700 })
       for (const [name, content] of Object.entries(files)) {
@@ -83,7 +83,7 @@ export class SecurityDirectory {
   }
 
   /** The names of the clients that have a certificate, sorted. */
-  async clients(): Promise<string[]> {
+  async listClients(): Promise<string[]> {
     const names: string[] = []
     for (const name of await readdir(this.path)) if (await this.has(`${name}/client.pem`)) names.push(name)
     return names.sort()
@@ -106,7 +106,7 @@ export class SecurityDirectory {
       return decodeText(await readFile(path))
     } catch (cause) {
       const { code, message, exitStatus } = fileError(path, cause)
-      throw new CommandError(code, message, AUTHORITY_HINT, exitStatus)
+      throw new CommandError(code, message, DIRECTORY_HINT, exitStatus)
     }
   }
 }

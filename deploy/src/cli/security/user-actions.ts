@@ -5,7 +5,7 @@ import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
-import { left } from '../output/table.ts'
+import { leftColumn } from '../output/table.ts'
 import { readPassword } from './read-password.ts'
 
 interface AddOptions extends ClusterOptions {
@@ -17,8 +17,8 @@ interface AddOptions extends ClusterOptions {
 }
 
 export async function addUser(name: string, options: AddOptions): Promise<void> {
-  const { replace = false, mechanism, iterations, password: given, output } = options
-  if (given !== undefined) {
+  const { replace = false, mechanism, iterations, password: passwordArgument, output } = options
+  if (passwordArgument !== undefined) {
     const hint = 'omit --password: type the password when asked, or give it on standard input'
     throw usageError('other users of this host can read the arguments of a command', hint)
   }
@@ -47,8 +47,8 @@ async function hasUser(list: () => Promise<readonly UserDescription[]>): Promise
 export async function listUsers(options: ClusterOptions): Promise<void> {
   const users = await withClient(options, ({ admin }) => admin.security.listUsers())
   const columns = [
-    left<UserDescription>('NAME', ({ name }) => name),
-    left<UserDescription>('MECHANISMS', ({ mechanisms }) => mechanisms.join(', ')),
+    leftColumn<UserDescription>('NAME', ({ name }) => name),
+    leftColumn<UserDescription>('MECHANISMS', ({ mechanisms }) => mechanisms.join(', ')),
   ]
   printListing(users, columns, options.output)
 }

@@ -16,15 +16,15 @@ import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
 import { contentAsJson } from '../output/record-format.ts'
-import { type Column, left, renderTable, right } from '../output/table.ts'
+import { type Column, leftColumn, renderTable, rightColumn } from '../output/table.ts'
 
-/** One line, or one JSON object, for each batch, index entry and record. */
+/** Prints one line, or one JSON object, for each batch, index entry and record. */
 export async function dumpSegments(
   path: string,
   options: { readonly records?: true; readonly output: OutputFormat },
 ): Promise<void> {
   const out = new ChunkWriter(process.stdout)
-  await readingFiles(path, async () => {
+  await withFileErrors(path, async () => {
     for await (const entry of dumpSegment(path, { records: options.records === true })) {
       const lines = options.output === 'table' ? entryAsText(entry) : entryAsJson(entry)
       for (const line of lines) {
@@ -37,7 +37,7 @@ export async function dumpSegments(
 
 /** Errors: `SEGMENT_DAMAGED` (status 6). */
 export async function verifySegments(path: string, options: { readonly output: OutputFormat }): Promise<void> {
-  const report = await readingFiles(path, () => verifySegment(path))
+  const report = await withFileErrors(path, () => verifySegment(path))
   printDocument(report, () => renderTable(COLUMNS, report.segments), options.output)
   if (report.sound) return
   const problems = report.problems.map(({ path: file, position, reason }) => `${file} at byte ${position}: ${reason}`)
@@ -46,12 +46,12 @@ export async function verifySegments(path: string, options: { readonly output: O
 }
 
 const COLUMNS: readonly Column<SegmentVerdict>[] = [
-  left('SEGMENT', ({ path }) => path),
-  left('OFFSETS', ({ baseOffset, endOffset }) => `${baseOffset}..${endOffset}`),
-  right('BATCHES', ({ batchCount }) => formatCount(batchCount)),
-  right('RECORDS', ({ recordCount }) => formatCount(recordCount)),
-  right('SIZE', ({ sizeBytes }) => formatBytes(sizeBytes)),
-  left('STATE', stateOf),
+  leftColumn('SEGMENT', ({ path }) => path),
+  leftColumn('OFFSETS', ({ baseOffset, endOffset }) => `${baseOffset}..${endOffset}`),
+  rightColumn('BATCHES', ({ batchCount }) => formatCount(batchCount)),
+  rightColumn('RECORDS', ({ recordCount }) => formatCount(recordCount)),
+  rightColumn('SIZE', ({ sizeBytes }) => formatBytes(sizeBytes)),
+  leftColumn('STATE', stateOf),
 ]
 
 function stateOf({ problems, incompleteBytes }: SegmentVerdict): string {
@@ -59,8 +59,8 @@ function stateOf({ problems, incompleteBytes }: SegmentVerdict): string {
   return incompleteBytes === 0 ? 'sound' : `sound, then ${formatBytes(incompleteBytes)} of an unfinished batch`
 }
 
-/** Converts errors for an unreadable path, or one that is not a segment, into CommandErrors. */
-async function readingFiles<Result>(path: string, action: () => Promise<Result>): Promise<Result> {
+/** Runs `action`, and throws a CommandError if `path` is unreadable or is not a segment. */
+async function withFileErrors<Result>(path: string, action: () => Promise<Result>): Promise<Result> {
   try {
     return await action()
   } catch (error) {

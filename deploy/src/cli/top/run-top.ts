@@ -13,7 +13,7 @@ import { renderTop } from './top-page.ts'
 interface TopOptions extends ClusterOptions {
   /** Refresh interval in ms. */
   readonly interval: number
-  /** Maximum number of topics, and of groups. */
+  /** Maximum number of rows in the topic table and in the group table. */
   readonly rows: number
   /** Number of refreshes before exiting; `undefined` = until Ctrl-C. */
   readonly count?: number
@@ -29,26 +29,26 @@ export async function runTop(options: TopOptions): Promise<void> {
 }
 
 /**
- * After the first successful sample, continues on retriable errors, and shows them in interactive mode only. Throws
- * all other errors.
+ * Samples and prints the cluster at each interval. After the first successful sample, a retriable error does not stop
+ * the loop, and is shown only on a terminal. All other errors are thrown.
  */
 async function refreshLoop(admin: AdminClient, options: TopOptions, signal: AbortSignal): Promise<void> {
   const { interval, rows, count = Number.POSITIVE_INFINITY, output } = options
   const isInteractive = output === 'table' && process.stdout.isTTY === true
   using screen = new LiveScreen(process.stdout)
-  let before: ClusterSample | null = null
+  let previousSample: ClusterSample | null = null
   for (let page = 1; !signal.aborted; page++) {
     try {
       const sample = await sampleCluster(admin, signal)
-      const snapshot = snapshotOf(sample, before, rows)
+      const snapshot = snapshotOf(sample, previousSample, rows)
       if (isInteractive) screen.draw(renderTop(snapshot, new Date(), null))
       else writeOutput(`${JSON.stringify({ atMs: Date.now(), ...snapshot })}\n`)
-      before = sample
+      previousSample = sample
     } catch (error) {
       if (signal.aborted) return
-      if (!isStratalogError(error) || !error.retriable || before === null) throw error
+      if (!isStratalogError(error) || !error.retriable || previousSample === null) throw error
       const remark = `retrying: ${error.code}: ${error.message}`
-      if (isInteractive) screen.draw(renderTop(snapshotOf(before, null, rows), new Date(), remark))
+      if (isInteractive) screen.draw(renderTop(snapshotOf(previousSample, null, rows), new Date(), remark))
     }
     if (page >= count) return
     await delay(interval, signal).catch(() => undefined)

@@ -51,40 +51,42 @@ export interface Snapshot {
 }
 
 /**
- * @param before null for the first sample.
- * @param rowsMax maximum number of topics, and of groups.
+ * @param before the previous sample; null for the first sample.
+ * @param rowsMax maximum number of rows in the topic list and in the group list.
  */
 export function snapshotOf(sample: ClusterSample, before: ClusterSample | null, rowsMax: number): Snapshot {
   const { cluster, partitions } = sample
   const rateOf = rates(sample, before)
-  const sumOf = (chosen: readonly PartitionDescription[]): number | null =>
+  const totalRateOf = (chosen: readonly PartitionDescription[]): number | null =>
     before === null ? null : chosen.reduce((sum, partition) => sum + rateOf(partition), 0)
   return {
     clusterId: cluster.clusterId,
     problems: cluster.causes.length > 0 ? cluster.causes.map(({ title }) => title) : cluster.problems,
-    recordsPerSecond: sumOf(partitions),
+    recordsPerSecond: totalRateOf(partitions),
     brokers: cluster.brokers.map(({ brokerId, state, leaderCount, logBytes, diskFreeBytes, diskBytes }) => {
       const led = partitions.filter(({ leaderId }) => leaderId === brokerId)
-      return { brokerId, state, leaderCount, recordsPerSecond: sumOf(led), logBytes, diskFreeBytes, diskBytes }
+      return { brokerId, state, leaderCount, recordsPerSecond: totalRateOf(led), logBytes, diskFreeBytes, diskBytes }
     }),
-    topics: topicsOf(partitions, sumOf).slice(0, rowsMax),
+    topics: topicsOf(partitions, totalRateOf).slice(0, rowsMax),
     groups: sample.groups.map(activityOf).sort(byLag).slice(0, rowsMax),
   }
 }
 
 /** Returns a function that gives a partition's records per second, or 0 if either sample lacks its end offset. */
 function rates({ atMs }: ClusterSample, before: ClusterSample | null): (partition: PartitionDescription) => number {
-  const ends = new Map(before?.partitions.map((each) => [`${each.topic}-${each.partition}`, each.visibleEnd]))
+  const previousEndOffsets = new Map(
+    before?.partitions.map((each) => [`${each.topic}-${each.partition}`, each.visibleEnd]),
+  )
   const seconds = Math.max(1, atMs - (before?.atMs ?? 0)) / 1000
   return ({ topic, partition, visibleEnd }) => {
-    const from = ends.get(`${topic}-${partition}`) ?? null
+    const from = previousEndOffsets.get(`${topic}-${partition}`) ?? null
     return from === null || visibleEnd === null ? 0 : Math.max(0, visibleEnd - from) / seconds
   }
 }
 
 function topicsOf(
   partitions: readonly PartitionDescription[],
-  sumOf: (chosen: readonly PartitionDescription[]) => number | null,
+  totalRateOf: (chosen: readonly PartitionDescription[]) => number | null,
 ): TopicActivity[] {
   const byTopic = new Map<string, PartitionDescription[]>()
   for (const partition of partitions) {
@@ -95,15 +97,16 @@ function topicsOf(
   return Array.from(byTopic, ([topic, list]) => ({
     topic,
     partitionCount: list.length,
-    recordsPerSecond: sumOf(list),
+    recordsPerSecond: totalRateOf(list),
     logBytes: list.reduce((sum, { logBytes }) => sum + logBytes, 0),
   })).sort((a, b) => (b.recordsPerSecond ?? 0) - (a.recordsPerSecond ?? 0) || b.logBytes - a.logBytes)
 }
 
 function activityOf({ groupId, state, memberCount, progress }: GroupListing): GroupActivity {
-  const [longest] = progress?.stalls ?? []
+  const [longestStall] = progress?.stalls ?? []
   const { lagRecords = null, lagMs = null } = progress ?? {}
-  const stuckOn = longest === undefined ? null : `${longest.topic}-${longest.partition}@${longest.offset}`
+  const stuckOn =
+    longestStall === undefined ? null : `${longestStall.topic}-${longestStall.partition}@${longestStall.offset}`
   return { groupId, state, memberCount, lagRecords, lagMs, stuckOn }
 }
 

@@ -5,17 +5,18 @@ import { counted } from '@stratalog/proto'
 import { type Obstacle, type PendingChange, waitUntilDone } from '../output/waiting.ts'
 
 /**
- * Waits for leaders without a time limit, and reports progress every two seconds. Errors: those of waitUntilDone, once
- * elections stop making progress.
+ * Waits until every partition has a leader, and reports progress every two seconds. There is no overall time limit:
+ * `waitUntilDone` throws only once elections stop making progress.
  */
 export async function waitForLeaders(admin: AdminClient, topic: TopicMetadata): Promise<TopicMetadata> {
-  return hasLeaders(topic) ? topic : await waitUntilDone(new FirstLeaders(admin, topic))
+  return hasLeaders(topic) ? topic : await waitUntilDone(new PendingElections(admin, topic))
 }
 
-class FirstLeaders implements PendingChange<TopicMetadata> {
+class PendingElections implements PendingChange<TopicMetadata> {
   readonly #admin: AdminClient
   #topic: TopicMetadata
-  #explainedCount = -1
+  /** The number of partitions that had a leader at the previous `explain`; -1 before the first call. */
+  #previousLeaderCount = -1
 
   constructor(admin: AdminClient, topic: TopicMetadata) {
     this.#admin = admin
@@ -30,10 +31,10 @@ class FirstLeaders implements PendingChange<TopicMetadata> {
 
   async explain(): Promise<Obstacle> {
     const { name, partitions } = this.#topic
-    const ledCount = partitions.filter(({ leader }) => leader !== null).length
-    const isStuck = ledCount === this.#explainedCount
-    this.#explainedCount = ledCount
-    const reason = `${ledCount} of ${counted(partitions.length, 'partition')} of ${name} have a leader`
+    const leaderCount = partitions.filter(({ leader }) => leader !== null).length
+    const isStuck = leaderCount === this.#previousLeaderCount
+    this.#previousLeaderCount = leaderCount
+    const reason = `${leaderCount} of ${counted(partitions.length, 'partition')} of ${name} have a leader`
     return { reason, hint: isStuck ? `see 'stratalog cluster health'; the topic exists` : null }
   }
 }

@@ -9,7 +9,7 @@ import type { DeletionEnd } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
-import { left, right } from '../output/table.ts'
+import { leftColumn, rightColumn } from '../output/table.ts'
 import { waitForLeaders } from './new-partitions.ts'
 import { printTopicDescriptions, topicAsJson, withStatus } from './topic-description.ts'
 
@@ -58,16 +58,16 @@ export async function listTopics(options: ClusterOptions & { readonly internal?:
     Promise.all([admin.listTopics({ includeInternal }), admin.describePartitions({ includeInternal })]),
   )
   printListing<TopicMetadata>(
-    // Uses the end offsets that the leaders report, because a broker knows only those of its own replicas.
+    // Uses the end offsets that the leaders report, because each broker knows only its own replicas' offsets.
     topics.map((topic) => withStatus(topic, statuses)),
     [
-      left('NAME', ({ name }) => name),
-      right('PARTITIONS', ({ partitions }) => partitions.length),
-      right('REPLICAS', ({ replicationFactor }) => replicationFactor),
-      right('RECORDS', (topic) =>
+      leftColumn('NAME', ({ name }) => name),
+      rightColumn('PARTITIONS', ({ partitions }) => partitions.length),
+      rightColumn('REPLICAS', ({ replicationFactor }) => replicationFactor),
+      rightColumn('RECORDS', (topic) =>
         formatCount(sum(topic, ({ visibleEnd, logStartOffset }) => (visibleEnd ?? 0) - (logStartOffset ?? 0))),
       ),
-      right('SIZE', (topic) => formatBytes(sum(topic, ({ logBytes }) => logBytes))),
+      rightColumn('SIZE', (topic) => formatBytes(sum(topic, ({ logBytes }) => logBytes))),
     ],
     options.output,
     topicAsJson,
@@ -93,8 +93,8 @@ export async function alterTopic(name: string, options: AlterOptions): Promise<v
   }
   const topic = await withClient(options, ({ admin }) => admin.alterTopicConfig(name, { set, unset, validateOnly }))
   const settings = Object.entries(topic.configs).map(([key, value]) => `${key}=${value}`)
-  const now = settings.length === 0 ? 'every setting at its default' : settings.join(', ')
-  printDone(`topic ${name} ${validateOnly ? 'can have' : 'has'} ${now}`, topicAsJson(topic), output)
+  const settingsText = settings.length === 0 ? 'every setting at its default' : settings.join(', ')
+  printDone(`topic ${name} ${validateOnly ? 'can have' : 'has'} ${settingsText}`, topicAsJson(topic), output)
 }
 
 export async function addPartitions(
@@ -114,7 +114,7 @@ export async function deleteTopic(name: string, options: ClusterOptions & { read
   printDone(`deleted topic ${name}`, { deleted: true, name }, options.output)
 }
 
-/** Exactly the offsets that were shown are deleted, even if the log has grown since. */
+/** Shows the range to delete and asks for confirmation. Deletes exactly that range, even if the log has grown since. */
 export async function deleteRecords(topic: string, options: DeleteRecordsOptions): Promise<void> {
   const { partition, before, yes, dryRun, output } = options
   const name = `${topic}-${partition}`
@@ -123,31 +123,32 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
     const plan = await admin.deleteRecords({ topic, partition, beforeOffset, validateOnly: true })
     const { previousLogStartOffset, logStartOffset, visibleEnd } = plan
     const result = { topic, partition, ...plan }
-    const left =
+    const remainingText =
       visibleEnd === logStartOffset ? 'nothing is left' : `${logStartOffset} to ${visibleEnd} (exclusive) stay`
     if (logStartOffset === previousLogStartOffset) {
       printDone(`${name} begins at offset ${logStartOffset} already`, { deleted: false, ...result }, output)
       return
     }
-    const older = typeof before === 'object' ? `, before ${formatTimestamp(before.timestampMs)}` : ''
-    const range = `offsets ${previousLogStartOffset} to ${logStartOffset} (exclusive) of ${name}${older}`
+    const timeText = typeof before === 'object' ? `, before ${formatTimestamp(before.timestampMs)}` : ''
+    const range = `offsets ${previousLogStartOffset} to ${logStartOffset} (exclusive) of ${name}${timeText}`
     if (dryRun) {
-      printDone(`${range} would be deleted; ${left}`, { deleted: false, ...result }, output)
+      printDone(`${range} would be deleted; ${remainingText}`, { deleted: false, ...result }, output)
       return
     }
-    const warning = `This deletes ${range}; ${left}.`
+    const warning = `This deletes ${range}; ${remainingText}.`
     await confirm({ warning, name, declinedMessage: `no records of ${name} were deleted` }, yes === true)
-    const done = await admin.deleteRecords({ topic, partition, beforeOffset: logStartOffset })
+    const deleted = await admin.deleteRecords({ topic, partition, beforeOffset: logStartOffset })
     printDone(
-      `deleted ${range}; it begins at ${done.logStartOffset}`,
-      { deleted: true, topic, partition, ...done },
+      `deleted ${range}; it begins at ${deleted.logStartOffset}`,
+      { deleted: true, topic, partition, ...deleted },
       output,
     )
   })
 }
 
 /**
- * Resolves `--before` to the first offset to keep. `null` deletes all committed records, as does a time after them all.
+ * Resolves `--before` to the first offset to keep. `null` means that all committed records are deleted. A time after
+ * the last record has the same effect.
  */
 async function deletionEnd(
   admin: AdminClient,

@@ -9,10 +9,10 @@ import {
   type TopicMetadata,
 } from '@stratalog/client'
 import type { OutputFormat } from '../output/failure.ts'
-import { printAll } from '../output/printer.ts'
+import { printList } from '../output/printer.ts'
 import { formatBytes } from '../output/quantity.ts'
-import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
-import { inSync } from '../partition/replica-table.ts'
+import { type Column, leftColumn, renderPairs, renderTable, rightColumn } from '../output/table.ts'
+import { inSyncBrokerIds } from '../partition/replica-table.ts'
 
 /** A partition with the offsets, size and replicas that its leader reports. */
 export interface DescribedPartition extends PartitionMetadata {
@@ -31,7 +31,7 @@ export interface DescribedTopic {
 
 export function printTopicDescriptions(described: readonly DescribedTopic[], format: OutputFormat): void {
   const data = described.map(({ topic, configs }) => ({ ...topicAsJson(topic), effectiveConfigs: configs }))
-  printAll(data, () => described.map(renderTopic).join('\n'), format)
+  printList(data, () => described.map(renderTopic).join('\n'), format)
 }
 
 /**
@@ -51,7 +51,7 @@ export function withStatus(topic: TopicMetadata, statuses: readonly PartitionDes
   return { ...topic, partitions }
 }
 
-/** Ids become hexadecimal text, errors become objects. */
+/** Converts a topic for JSON output: its id becomes hexadecimal text, and errors become plain objects. */
 export function topicAsJson(topic: TopicMetadata): Record<string, unknown> {
   const { topicId, partitions, ...rest } = topic
   return { ...rest, topicId: topicId.toString('hex'), partitions: partitions.map(partitionAsJson) }
@@ -73,23 +73,23 @@ function renderTopic({ topic, configs }: DescribedTopic): string {
 }
 
 const SETTING_COLUMNS: readonly Column<ConfigEntry>[] = [
-  left('SETTING', ({ key }) => key),
-  left('VALUE', ({ value }) => value),
-  left('FROM', ({ source, note }) => (note === undefined ? source : `${source} (${note})`)),
+  leftColumn('SETTING', ({ key }) => key),
+  leftColumn('VALUE', ({ value }) => value),
+  leftColumn('FROM', ({ source, note }) => (note === undefined ? source : `${source} (${note})`)),
 ]
 
 const PARTITION_COLUMNS: readonly Column<DescribedPartition>[] = [
-  right('PARTITION', ({ partition }) => partition),
-  left('LEADER', ({ leader, leaderId }) => (leader === null ? 'none' : `${leaderId} (${formatAddress(leader)})`)),
-  right('EPOCH', ({ leaderEpoch }) => leaderEpoch),
-  left('REPLICAS', ({ replicas }) => replicas.join(',')),
-  left('LIVE', ({ liveReplicas }) => liveReplicas.join(',') || 'none'),
-  left('IN SYNC', ({ replicaStates }) => inSync(replicaStates).join(',') || 'none'),
-  right('START', ({ logStartOffset }) => logStartOffset ?? '?'),
-  right('END', ({ visibleEnd }) => visibleEnd ?? '?'),
-  right('SIZE', ({ logBytes }) => formatBytes(logBytes)),
-  right('SEGMENTS', ({ segmentCount }) => segmentCount),
-  left('STATE', stateOf),
+  rightColumn('PARTITION', ({ partition }) => partition),
+  leftColumn('LEADER', ({ leader, leaderId }) => (leader === null ? 'none' : `${leaderId} (${formatAddress(leader)})`)),
+  rightColumn('EPOCH', ({ leaderEpoch }) => leaderEpoch),
+  leftColumn('REPLICAS', ({ replicas }) => replicas.join(',')),
+  leftColumn('LIVE', ({ liveReplicas }) => liveReplicas.join(',') || 'none'),
+  leftColumn('IN SYNC', ({ replicaStates }) => inSyncBrokerIds(replicaStates).join(',') || 'none'),
+  rightColumn('START', ({ logStartOffset }) => logStartOffset ?? '?'),
+  rightColumn('END', ({ visibleEnd }) => visibleEnd ?? '?'),
+  rightColumn('SIZE', ({ logBytes }) => formatBytes(logBytes)),
+  rightColumn('SEGMENTS', ({ segmentCount }) => segmentCount),
+  leftColumn('STATE', stateOf),
 ]
 
 function stateOf({ error, problems, targetReplicas }: DescribedPartition): string {

@@ -2,11 +2,11 @@
 import type { TransactionDescription, TransactionId } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
-import { throwIncomplete } from '../group/all-lags.ts'
+import { throwIfIncomplete } from '../group/all-lags.ts'
 import { formatTopicPartitions } from '../group/partition-selection.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatDuration } from '../output/quantity.ts'
-import { left, right } from '../output/table.ts'
+import { leftColumn, rightColumn } from '../output/table.ts'
 
 /** Prints the known transactions, then throws the errors of coordinators that did not respond. */
 export async function listTransactions(options: ClusterOptions): Promise<void> {
@@ -14,15 +14,15 @@ export async function listTransactions(options: ClusterOptions): Promise<void> {
   printListing<TransactionDescription>(
     transactions,
     [
-      left('TRANSACTION', nameOf),
-      left('STATE', ({ state }) => state),
-      right('AGE', ({ ageMs }) => formatDuration(ageMs)),
-      left('PARTITIONS', ({ partitions }) => formatTopicPartitions(partitions)),
-      left('GROUPS', ({ groupIds }) => groupIds.join(' ') || '-'),
+      leftColumn('TRANSACTION', nameOf),
+      leftColumn('STATE', ({ state }) => state),
+      rightColumn('AGE', ({ ageMs }) => formatDuration(ageMs)),
+      leftColumn('PARTITIONS', ({ partitions }) => formatTopicPartitions(partitions)),
+      leftColumn('GROUPS', ({ groupIds }) => groupIds.join(' ') || '-'),
     ],
     options.output,
   )
-  throwIncomplete(errors)
+  throwIfIncomplete(errors)
 }
 
 export async function abortTransaction(

@@ -1,4 +1,4 @@
-/** Checks that a fault raises its alert and no other, and that the alert resolves with the fault. */
+/** Checks that a fault raises its alert and no other, and that the alert resolves when the fault ends. */
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PrometheusProcess } from './prometheus-process.ts'
@@ -10,22 +10,22 @@ export interface Fault {
   readonly begin: () => Promise<void>
   readonly end: () => Promise<void>
   /** Duration of the fault; long enough for other alerts to fire. */
-  readonly lastsMs: number
+  readonly durationMs: number
 }
 
 const DEADLINE_MS = 180_000
 const POLL_MS = 500
 
-/** Errors: AssertionError with the alerts that fired. */
+/** Injects the fault, watches the alerts, and removes the fault. Throws an AssertionError if the wrong alerts fire. */
 export async function watchFault(prometheus: PrometheusProcess, fault: Fault): Promise<void> {
-  const { name, alert, begin, end, lastsMs } = fault
+  const { name, alert, begin, end, durationMs } = fault
   const expected = alert === null ? [] : [alert]
   const startMs = performance.now()
   const elapsed = (): string => `${((performance.now() - startMs) / 1000).toFixed(1)} s`
   await begin()
   const seen = new Set<string>()
-  while (performance.now() - startMs < lastsMs || (alert !== null && !seen.has(alert))) {
-    for (const each of await prometheus.firing()) {
+  while (performance.now() - startMs < durationMs || (alert !== null && !seen.has(alert))) {
+    for (const each of await prometheus.firingAlerts()) {
       if (!seen.has(each)) console.log(`  ${each} fires after ${elapsed()}`)
       seen.add(each)
     }
@@ -34,12 +34,12 @@ export async function watchFault(prometheus: PrometheusProcess, fault: Fault): P
       [],
       `${name}: further alerts`,
     )
-    assert.ok(performance.now() - startMs < lastsMs + DEADLINE_MS, `${name}: ${alert} does not fire`)
+    assert.ok(performance.now() - startMs < durationMs + DEADLINE_MS, `${name}: ${alert} does not fire`)
     await sleep(POLL_MS)
   }
   await end()
   const endedMs = performance.now()
-  for (let firing = await prometheus.firing(); firing.length > 0; firing = await prometheus.firing()) {
+  for (let firing = await prometheus.firingAlerts(); firing.length > 0; firing = await prometheus.firingAlerts()) {
     assert.deepEqual(
       firing.filter((each) => !expected.includes(each)),
       [],

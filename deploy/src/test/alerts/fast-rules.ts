@@ -1,9 +1,10 @@
 /** Scales down the durations in alert rules, so that alerts fire in seconds instead of minutes. */
 
 /**
- * Durations of the rules are whole minutes: `5m` where PromQL wants a duration, `5 * 60` where it compares seconds.
+ * Rewrites the durations in the rules. All are whole minutes, written as `5m` where PromQL expects a duration and as
+ * `5 * 60` where it compares seconds.
  *
- * @param minuteSeconds how long a minute of the rules takes.
+ * @param minuteSeconds the number of real seconds that replace one minute.
  */
 export function fastRules(rules: string, minuteSeconds: number): string {
   return rules

@@ -2,7 +2,7 @@
  * `npm run alerts`: runs three broker processes and a real Prometheus with the rules of deploy/monitoring. It kills a
  * broker, fills a disk and blocks a consumer. Each fault must raise only its own alert, and a healthy cluster none.
  *
- * One minute of the rules takes {@link MINUTE_S} seconds. Each broker has a small private in-memory disk.
+ * Each minute in the rules is scaled to {@link RULE_MINUTE_S} seconds. Each broker has a small private in-memory disk.
  */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -19,18 +19,18 @@ import { type Fault, watchFault } from './alert-watch.ts'
 import { fastRules } from './fast-rules.ts'
 import { hasPrometheus, PrometheusProcess } from './prometheus-process.ts'
 
-const MINUTE_S = 4
-/** In rule minutes; longer than the pending time of any alert that a fault could wrongly raise. */
+const RULE_MINUTE_S = 4
+/** A fault's duration in scaled minutes. It exceeds the pending time of any alert that might wrongly fire. */
 const FAULT_MINUTES = 22
 const BROKER_IDS: readonly number[] = [1, 2, 3]
 const DISK_BYTES = 256 * 1024 * 1024
 const RECORD_INTERVAL_MS = 50
 const TOPIC = 'orders'
-const HAS_DISKS = 'ALERTS_HAVE_DISKS'
+const HAS_DISKS_VARIABLE = 'ALERTS_HAVE_DISKS'
 const MONITORING = new URL('../../../monitoring/', import.meta.url)
 
 interface Traffic extends AsyncDisposable {
-  /** Handlers of the consumer do not return until it is called again with `false`. */
+  /** After `block(true)`, the consumer's handler does not return until `block(false)` is called. */
   block(isBlocked: boolean): void
 }
 
@@ -41,12 +41,12 @@ async function startTraffic(bootstrap: string): Promise<Traffic> {
   const producer = createProducer(client)
   const consumer = createConsumer(client)
   const subscription = await consumer.subscribe({ group: 'billing', topics: [TOPIC], from: 'earliest' })
-  let open = Promise.resolve()
+  let unblocked = Promise.resolve()
   let release = (): void => undefined
-  const reading = subscription.run({ handler: () => open })
-  let isOver = false
+  const reading = subscription.run({ handler: () => unblocked })
+  let isStopped = false
   const writing = (async () => {
-    for (let i = 0; !isOver; i++) {
+    for (let i = 0; !isStopped; i++) {
       await producer.send({ topic: TOPIC, value: `record ${i}` })
       await sleep(RECORD_INTERVAL_MS)
     }
@@ -54,10 +54,10 @@ async function startTraffic(bootstrap: string): Promise<Traffic> {
   return {
     block(isBlocked) {
       release()
-      open = isBlocked ? new Promise((resolve) => (release = resolve)) : Promise.resolve()
+      unblocked = isBlocked ? new Promise((resolve) => (release = resolve)) : Promise.resolve()
     },
     async [Symbol.asyncDispose]() {
-      isOver = true
+      isStopped = true
       release()
       await writing
       await consumer.close()
@@ -69,25 +69,25 @@ async function startTraffic(bootstrap: string): Promise<Traffic> {
 }
 
 function faultsOf(brokers: DevCluster, traffic: Traffic): readonly Fault[] {
-  const lastsMs = FAULT_MINUTES * MINUTE_S * 1000
+  const lastsMs = FAULT_MINUTES * RULE_MINUTE_S * 1000
   const nothing = async (): Promise<void> => undefined
   const filler = join(brokers.broker(2).dataDir, 'filler')
   return [
-    { name: 'all is well', alert: null, lastsMs, begin: nothing, end: nothing },
+    { name: 'all is well', alert: null, durationMs: lastsMs, begin: nothing, end: nothing },
     {
       name: 'a broker is killed',
       alert: 'StratalogBrokerDown',
-      lastsMs,
+      durationMs: lastsMs,
       begin: () => brokers.broker(3).kill(),
       end: () => brokers.restart(3),
     },
     {
       name: 'a disk is full',
       alert: 'StratalogDiskFull',
-      lastsMs,
+      durationMs: lastsMs,
       begin: async () => {
         const { bavail, bsize } = statfsSync(brokers.broker(2).dataDir)
-        // Half of the reserve is left: the broker's own store needs some.
+        // Leave half of the disk reserve free, because the broker's own store needs some space.
         writeFileSync(filler, Buffer.alloc(bavail * bsize - DISK_BYTES * 0.03))
       },
       end: async () => rmSync(filler),
@@ -95,7 +95,7 @@ function faultsOf(brokers: DevCluster, traffic: Traffic): readonly Fault[] {
     {
       name: 'a consumer is blocked',
       alert: 'StratalogGroupStuck',
-      lastsMs,
+      durationMs: lastsMs,
       begin: async () => traffic.block(true),
       end: async () => traffic.block(false),
     },
@@ -109,7 +109,9 @@ async function checkDashboard(prometheus: PrometheusProcess): Promise<void> {
   }
   const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))
   for (const query of queries) {
-    const found = await prometheus.count(query.replaceAll('$job', 'stratalog').replaceAll('$__rate_interval', '1m'))
+    const found = await prometheus.countSeries(
+      query.replaceAll('$job', 'stratalog').replaceAll('$__rate_interval', '1m'),
+    )
     assert.ok(found > 0 || query.includes('> 0'), `the dashboard finds nothing for ${query}`)
   }
   console.log(`the dashboard: ${queries.length} queries find what they ask for`)
@@ -128,11 +130,11 @@ async function runAll(): Promise<void> {
       settings: { 'metrics.open': 'true' },
     })
     await using traffic = await startTraffic(brokers.bootstrap)
-    const rules = fastRules(readFileSync(new URL('alerts.yml', MONITORING), 'utf8'), MINUTE_S)
+    const rules = fastRules(readFileSync(new URL('alerts.yml', MONITORING), 'utf8'), RULE_MINUTE_S)
     const targets = brokers.brokers.map(({ host, port }) => `${host}:${port}`)
     await using prometheus = await PrometheusProcess.start({ folder: data.path, rules, targets })
     // The first request to a broker takes longer than others, above all on a busy machine.
-    while ((await prometheus.count('up == 1')) < BROKER_IDS.length) await sleep(500)
+    while ((await prometheus.countSeries('up == 1')) < BROKER_IDS.length) await sleep(500)
     for (const fault of faultsOf(brokers, traffic)) await watchFault(prometheus, fault)
     await checkDashboard(prometheus)
   } finally {
@@ -140,15 +142,15 @@ async function runAll(): Promise<void> {
   }
 }
 
-/** Runs this file where it may mount disks that no other process sees. */
-async function againWithDisks(): Promise<number> {
-  const env = { ...process.env, [HAS_DISKS]: '1' }
+/** Runs this file again in a child process that may mount private disks. Returns the child's exit status. */
+async function rerunWithPrivateDisks(): Promise<number> {
+  const env = { ...process.env, [HAS_DISKS_VARIABLE]: '1' }
   const child = spawnWithSmallDisks([...process.execArgv, ...process.argv.slice(1)], { stdio: 'inherit', env })
   const [status] = (await once(child, 'exit')) as [number | null]
   return status ?? 1
 }
 
-const obstacle = hasPrometheus() ? whyNoSmallDisks() : 'prometheus is not installed'
-if (process.env[HAS_DISKS] === '1') await runAll()
-else if (obstacle === null) process.exitCode = await againWithDisks()
-else console.log(`SKIPPED: ${obstacle}`)
+const skipReason = hasPrometheus() ? whyNoSmallDisks() : 'prometheus is not installed'
+if (process.env[HAS_DISKS_VARIABLE] === '1') await runAll()
+else if (skipReason === null) process.exitCode = await rerunWithPrivateDisks()
+else console.log(`SKIPPED: ${skipReason}`)

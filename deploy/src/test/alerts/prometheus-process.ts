@@ -25,7 +25,7 @@ interface ApiResponse<Data> {
   readonly data: Data
 }
 
-const START_MS = 30_000
+const START_TIMEOUT_MS = 30_000
 
 export function hasPrometheus(): boolean {
   return spawnSync('prometheus', ['--version']).error === undefined
@@ -59,11 +59,11 @@ export class PrometheusProcess implements AsyncDisposable {
       '--log.level=warn',
     ]
     const started = new PrometheusProcess(spawn('prometheus', flags, { stdio: 'inherit' }), `http://${address}`)
-    const deadlineMs = performance.now() + START_MS
+    const deadlineMs = performance.now() + START_TIMEOUT_MS
     while (!(await started.#isReady())) {
       if (performance.now() > deadlineMs) {
         await started[Symbol.asyncDispose]()
-        throw new Error(`Prometheus does not answer after ${START_MS / 1000} s`)
+        throw new Error(`Prometheus does not answer after ${START_TIMEOUT_MS / 1000} s`)
       }
       await new Promise((resolve) => setTimeout(resolve, 200))
     }
@@ -71,14 +71,14 @@ export class PrometheusProcess implements AsyncDisposable {
   }
 
   /** Names of the alerts that fire, each once, in order. */
-  async firing(): Promise<readonly string[]> {
+  async firingAlerts(): Promise<readonly string[]> {
     const { alerts } = await this.#get<{ readonly alerts: readonly Alert[] }>('/api/v1/alerts')
     const names = alerts.filter(({ state }) => state === 'firing').map(({ labels }) => labels['alertname'] ?? '')
     return [...new Set(names)].sort()
   }
 
-  /** @returns how many series a query finds. Errors: those that Prometheus finds in the query. */
-  async count(query: string): Promise<number> {
+  /** Returns the number of series that a query matches. Throws if Prometheus rejects the query. */
+  async countSeries(query: string): Promise<number> {
     const { result } = await this.#get<{ readonly result: readonly unknown[] }>(
       `/api/v1/query?query=${encodeURIComponent(query)}`,
     )

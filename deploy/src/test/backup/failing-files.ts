@@ -1,17 +1,20 @@
 /** A file system for backups that fails as if the process had been killed. */
 import { BACKUP_FILES, type BackupFiles } from '../../cli/backup/backup-files.ts'
 
-/** Throws at the change with this index, and at every later one. The lock is exempt, because the test's process stays alive. */
+/**
+ * Returns a file system whose modifying operations throw, starting with operation number `operation` (from 0).
+ * Operations on the lock file never fail, because the test's process stays alive and must release the lock.
+ */
 export function killedAt(operation: number): BackupFiles {
   let count = 0
   let lockFd = -1
-  const check = (): void => {
+  const failIfKilled = (): void => {
     if (count++ >= operation) throw Object.assign(new Error('killed'), { code: 'EIO' })
   }
-  const step = <Args extends unknown[], Result>(run: (...args: Args) => Result): ((...args: Args) => Result) => {
+  const withFailure = <Args extends unknown[], Result>(run: (...args: Args) => Result): ((...args: Args) => Result) => {
     return (...args) => {
       const [target] = args
-      if (target !== lockFd && !String(target).endsWith('/_lock')) check()
+      if (target !== lockFd && !String(target).endsWith('/_lock')) failIfKilled()
       return run(...args)
     }
   }
@@ -26,11 +29,11 @@ export function killedAt(operation: number): BackupFiles {
       if (fd === lockFd) lockFd = -1
       close(fd)
     },
-    makeFolder: step(makeFolder),
-    create: step(create),
-    write: step(write),
-    sync: step(sync),
-    rename: step(rename),
-    remove: step(remove),
+    makeFolder: withFailure(makeFolder),
+    create: withFailure(create),
+    write: withFailure(write),
+    sync: withFailure(sync),
+    rename: withFailure(rename),
+    remove: withFailure(remove),
   }
 }

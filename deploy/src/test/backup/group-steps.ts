@@ -15,7 +15,7 @@ import {
 import { type History, PLAIN_TOPICS, SHARE_GROUPS } from './history.ts'
 import { eventually } from './site.ts'
 
-/** Kafka's resource type of groups, and its acknowledge types. */
+/** Kafka protocol codes: the config resource type of groups, then two acknowledge types of share groups. */
 export const GROUP_RESOURCE = 32
 const ACCEPT = 1
 const RELEASE = 2
@@ -50,7 +50,7 @@ export async function changeClassicGroup(history: History): Promise<void> {
   const protocolType = history.pick(['consumer', 'connect'])
   const groupId = `classic-${protocolType}`
   await eventually(async () => {
-    using kafka = await history.site.kafkaCoordinator(groupId)
+    using kafka = await history.site.connectKafkaCoordinator(groupId)
     const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
     const join = { groupId, sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 1000, protocolType, protocols, memberId: '' }
     const { errorCode, memberId, generationId } = await kafka.call(JoinGroup, 3, join)
@@ -73,12 +73,12 @@ export async function changeShareGroup(history: History): Promise<void> {
   const configs = Object.entries(settings).map(([name, value]) => ({ name, value, configOperation: 0 }))
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }]
   await eventually(async () => {
-    using kafka = await site.kafka()
+    using kafka = await site.connectKafka()
     assert.equal((await kafka.call(IncrementalAlterConfigs, 1, { resources })).responses[0]!.errorCode, 0)
   })
   if (history.chance(0.25)) return
   const { name: topic } = await history.topic('shared', { 'queue.attempts': '1000' })
-  await Promise.all([0, 1, 2, 3].map(() => site.producer.send({ topic, partition: 0, value: history.value() })))
+  await Promise.all([0, 1, 2, 3].map(() => site.producer.send({ topic, partition: 0, value: history.uniqueValue() })))
   const types = Array.from({ length: 3 }, () => history.pick([ACCEPT, ACCEPT, RELEASE]))
   await eventually(() => shareRecords(history, groupId, topic, types))
 }
@@ -90,7 +90,7 @@ async function shareRecords(
   types: readonly number[],
 ): Promise<void> {
   const member = { groupId, memberId: 'member' }
-  using coordinator = await site.kafkaCoordinator(groupId)
+  using coordinator = await site.connectKafkaCoordinator(groupId)
   const joined = await coordinator.call(ShareGroupHeartbeat, 1, {
     ...member,
     memberEpoch: 0,
@@ -99,7 +99,7 @@ async function shareRecords(
   assert.equal(joined.errorCode, 0)
   const [described] = (await coordinator.call(Metadata, 12, { topics: [{ name: topic }] })).topics
   const { topicId, partitions } = described!
-  using leader = await site.kafka(partitions.find(({ partitionIndex }) => partitionIndex === 0)!.leaderId)
+  using leader = await site.connectKafka(partitions.find(({ partitionIndex }) => partitionIndex === 0)!.leaderId)
   const limits = {
     maxWaitMs: 1000,
     minBytes: 1,

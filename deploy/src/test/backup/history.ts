@@ -1,7 +1,7 @@
 /** The state of one random history: its source of randomness, and the names that it has used. */
 import type { TopicMetadata } from '@stratalog/client'
 import { type TestRandom, testRandom } from '@stratalog/test-support'
-import type { Site } from './site.ts'
+import type { BackupTestCluster } from './site.ts'
 
 export const HOUR_MS = 3_600_000
 export const PLAIN_TOPICS: readonly string[] = ['orders', 'clicks']
@@ -12,19 +12,19 @@ export const JOB_IDS: readonly string[] = ['a', 'b', 'ü\u2028', 'd']
 export const USERS: readonly string[] = ['ann', 'bob']
 export const PASSWORDS: readonly string[] = ['the first password', 'the second password']
 
-/** The queue's own group, and for some queues one that they share. */
+/** The groups that consume a queue: its default group and, except for `keyed`, the group `audit`. */
 export function groupsOf(queue: string): readonly string[] {
   return queue === 'keyed' ? [queue] : [queue, 'audit']
 }
 
 export class History {
-  readonly site: Site
+  readonly site: BackupTestCluster
   readonly random: TestRandom
   /** Ends the transaction that is open; null while there is none. */
   endTransaction: (() => Promise<void>) | null = null
   #valueCount = 0
 
-  constructor(site: Site, seed: number) {
+  constructor(site: BackupTestCluster, seed: number) {
     this.site = site
     this.random = testRandom('backup history', seed)
   }
@@ -33,7 +33,7 @@ export class History {
     return this.random.fraction() < probability
   }
 
-  /** `min` to `max`, both inclusive. */
+  /** A random integer from `min` to `max`, both inclusive. */
   between(min: number, max: number): number {
     return this.random.integer(min, max + 1)
   }
@@ -43,11 +43,11 @@ export class History {
   }
 
   /** Returns a value that is unique in this history, and usually not valid UTF-8. */
-  value(): Buffer {
+  uniqueValue(): Buffer {
     return Buffer.concat([Buffer.from(`${this.#valueCount++} `), this.random.bytes(this.between(0, 8))])
   }
 
-  /** Creates the topic if it does not exist. */
+  /** Returns the topic's metadata, after creating the topic if it does not exist. */
   async topic(name: string, configs: Readonly<Record<string, string>> = {}): Promise<TopicMetadata> {
     const found = (await this.site.topics()).find((topic) => topic.name === name)
     return found ?? (await this.site.client.admin.createTopic({ name, partitionCount: this.between(1, 2), configs }))

@@ -12,9 +12,9 @@ import { BackupService, QueuesService, type StateKind, type stratalog } from '@s
 import { resumesAtStart } from '../../cli/backup/resumed-offsets.ts'
 import { GROUP_RESOURCE } from './group-steps.ts'
 import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, SHARE_GROUPS } from './history.ts'
-import { type SeenRecord, type Site, textOf } from './site.ts'
+import { type BackupTestCluster, type SeenRecord, textOf } from './site.ts'
 
-type Observation = (site: Site, topics: readonly TopicMetadata[]) => Promise<unknown>
+type Observation = (site: BackupTestCluster, topics: readonly TopicMetadata[]) => Promise<unknown>
 
 const isQueue = (name: string): boolean => QUEUES.includes(name)
 const isDead = (name: string): boolean => name.endsWith('.dead')
@@ -56,14 +56,14 @@ export const OBSERVATIONS: Readonly<Record<StateKind, Observation>> = {
   },
 }
 
-export async function observe(site: Site): Promise<Record<string, unknown>> {
+export async function observe(site: BackupTestCluster): Promise<Record<string, unknown>> {
   const topics = await site.topics()
   const all = Object.entries(OBSERVATIONS).map(async ([kind, observation]) => [kind, await observation(site, topics)])
   return Object.fromEntries(await Promise.all(all))
 }
 
 /** The jobs that each group has left, without the offsets and times that a job gets when it becomes due. */
-export async function observeJobs(site: Site): Promise<unknown> {
+export async function observeJobs(site: BackupTestCluster): Promise<unknown> {
   return await byTopic(await site.topics(), isQueue, async ({ name: queue }) => {
     const { scheduled } = await site.client.call(QueuesService.describeQueue, { queue })
     const { jobs } = await site.client.call(QueuesService.peekJobs, { queue, count: 1000 })
@@ -80,17 +80,21 @@ async function byTopic(
   return Object.fromEntries(await Promise.all(wanted.map(async (topic) => [topic.name, await observation(topic)])))
 }
 
-async function describeTopic(site: Site, { name, partitions, replicationFactor }: TopicMetadata): Promise<unknown> {
+async function describeTopic(
+  site: BackupTestCluster,
+  { name, partitions, replicationFactor }: TopicMetadata,
+): Promise<unknown> {
   const { admin } = site.client
   const configs = (await admin.describeTopicConfig(name)).map(({ key, value }) => `${key}=${value}`)
-  const answers = await admin.listOffsets(
+  const offsetResults = await admin.listOffsets(
     partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' })),
   )
-  for (const { error } of answers) assert.equal(error, null)
-  // Each cluster deletes done jobs at its own times. The other observations show the jobs with their offsets.
+  for (const { error } of offsetResults) assert.equal(error, null)
+  // A queue's offset ranges are omitted, because each cluster deletes finished jobs at different times.
+  // The other observations show the jobs with their offsets.
   if (isQueue(name)) return { replicationFactor, configs, partitionCount: partitions.length }
-  // Deleting all records writes a control batch, which the log start then passes too.
-  const ranges = answers.map(({ logStartOffset: start, visibleEnd: end }) =>
+  // The offsets of an emptied partition may differ, because deleting all records also writes a control batch.
+  const ranges = offsetResults.map(({ logStartOffset: start, visibleEnd: end }) =>
     start === end && end > 0 ? 'emptied' : [start, end],
   )
   return { replicationFactor, configs, ranges, records: name === COMPACTED_TOPIC ? null : await site.records(name) }
@@ -101,7 +105,7 @@ function latestValues(records: readonly SeenRecord[]): SeenRecord[] {
   return [...latest.values()].filter(({ value }) => value !== null).sort((a, b) => a.offset - b.offset)
 }
 
-async function describeGroups(site: Site): Promise<unknown> {
+async function describeGroups(site: BackupTestCluster): Promise<unknown> {
   const { admin } = site.client
   const { groups, errors } = await admin.listGroups()
   assert.deepEqual(errors, [])
@@ -116,9 +120,9 @@ async function describeGroups(site: Site): Promise<unknown> {
   return await Promise.all(described)
 }
 
-/** Offsets from which a reader continues at the log start are equivalent. */
+/** Formats a committed offset. Every offset from which a consumer would resume at the log start is shown as `start`. */
 async function describeOffset(
-  { client }: Site,
+  { client }: BackupTestCluster,
   { topic, topicId, partition, offset, metadata }: CommittedOffset,
 ): Promise<string> {
   const [bounds] = await client.admin.listOffsets([{ topic, partition, position: 'latest' }])
@@ -129,9 +133,9 @@ async function describeOffset(
   return `${topic}-${partition}@${isAtStart ? 'start' : offset} ${metadata}`
 }
 
-async function listKafkaGroups(site: Site): Promise<unknown> {
+async function listKafkaGroups(site: BackupTestCluster): Promise<unknown> {
   const lists = site.brokers.map(async (_, index) => {
-    using kafka = await site.kafka(index + 1)
+    using kafka = await site.connectKafka(index + 1)
     const { errorCode, groups } = await kafka.call(ListGroups, 5, {})
     assert.equal(errorCode, 0)
     return groups.map(({ groupId, groupType, groupState, protocolType }) =>
@@ -141,9 +145,9 @@ async function listKafkaGroups(site: Site): Promise<unknown> {
   return (await Promise.all(lists)).flat().sort()
 }
 
-async function describeShareGroups(site: Site, topics: readonly TopicMetadata[]): Promise<unknown> {
+async function describeShareGroups(site: BackupTestCluster, topics: readonly TopicMetadata[]): Promise<unknown> {
   const described = SHARE_GROUPS.map(async (groupId) => {
-    using kafka = await site.kafkaCoordinator(groupId)
+    using kafka = await site.connectKafkaCoordinator(groupId)
     const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configurationKeys: null }]
     const [result] = (await kafka.call(DescribeConfigs, 4, { resources })).results
     assert.equal(result!.errorCode, 0)
@@ -165,16 +169,16 @@ async function describeShareGroups(site: Site, topics: readonly TopicMetadata[])
   return await Promise.all(described)
 }
 
-async function describeQueue({ client }: Site, queue: string, group: string): Promise<unknown> {
+async function describeQueue({ client }: BackupTestCluster, queue: string, group: string): Promise<unknown> {
   const { ready, taken, delayed, scheduled, dead } = await client.call(QueuesService.describeQueue, { queue, group })
   const { jobs } = await client.call(QueuesService.peekJobs, { queue, group, count: 1000 })
-  const open = jobs.map(({ delivery, putAtMs, ...job }) => {
+  const unfinishedJobs = jobs.map(({ delivery, putAtMs, ...job }) => {
     return [delivery?.partition, delivery?.offset, delivery?.attempt, putAtMs, contentOf(job)]
   })
-  return { ready, taken, delayed, scheduled, dead, open }
+  return { ready, taken, delayed, scheduled, dead, open: unfinishedJobs }
 }
 
-async function queueControls({ client }: Site, queue: string, group: string): Promise<unknown> {
+async function queueControls({ client }: BackupTestCluster, queue: string, group: string): Promise<unknown> {
   const { paused, rateLimit, bindings } = (await client.call(QueuesService.describeQueue, { queue, group })).controls!
   return {
     paused,
@@ -187,7 +191,7 @@ async function queueControls({ client }: Site, queue: string, group: string): Pr
 }
 
 /** Lists delayed jobs with their due times, which only this call reveals. {@link observeJobs} checks their delivery. */
-async function delayedJobs({ client }: Site, queue: string, isSchedule: boolean): Promise<unknown> {
+async function delayedJobs({ client }: BackupTestCluster, queue: string, isSchedule: boolean): Promise<unknown> {
   const { jobs } = await client.call(BackupService.exportDelayedJobs, { queue })
   const wanted = jobs.filter(({ everyMs, cron }) => Boolean(everyMs || cron) === isSchedule)
   return wanted.map((job) => ({ ...job, ...contentOf(job) }))
@@ -202,11 +206,11 @@ function contentOf({ key, value, headers }: Pick<stratalog.v1.Job.$Properties, '
 }
 
 /** Lists the users, and which passwords authenticate them. */
-async function describeUsers({ client, bootstrap }: Site): Promise<unknown> {
+async function describeUsers({ client, bootstrap }: BackupTestCluster): Promise<unknown> {
   const described = (await client.admin.security.listUsers()).map(async (user) => {
     const outcomes = PASSWORDS.map(async (password) => {
-      await using own = createClient({ bootstrap, auth: { user: user.name, password }, logger: SILENT_LOGGER })
-      return await own.admin.describeCluster().then(
+      await using userClient = createClient({ bootstrap, auth: { user: user.name, password }, logger: SILENT_LOGGER })
+      return await userClient.admin.describeCluster().then(
         () => 'accepted',
         (error: { readonly code: string }) => error.code,
       )

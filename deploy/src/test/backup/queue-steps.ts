@@ -1,4 +1,4 @@
-/** Steps of a random history that change queues. No lock, delay or retry ends while the history runs. */
+/** Steps of a random history that change queues. No lock, delay or retry backoff expires while the history runs. */
 import assert from 'node:assert/strict'
 import { QueueAdminService, QueuesService, type stratalog } from '@stratalog/proto'
 import { groupsOf, type History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
@@ -6,8 +6,8 @@ import { eventually } from './site.ts'
 
 type Outcome = Omit<stratalog.v1.JobResult.$Properties, 'delivery' | 'outcome'>
 
-/** Creates the queue if it does not exist. */
-async function someQueue(history: History): Promise<string> {
+/** Picks a random queue, and creates it if it does not exist. */
+async function randomQueue(history: History): Promise<string> {
   const queue = history.pick(QUEUES)
   const options = {
     priorities: queue === 'urgent',
@@ -16,30 +16,32 @@ async function someQueue(history: History): Promise<string> {
   }
   const { client } = history.site
   const { created } = await client.call(QueuesService.createQueue, { queue, ...options })
-  // Otherwise the other groups would see whichever done jobs happen not to be deleted yet.
+  // An empty request registers the other groups now. A group that started later would see whichever finished jobs
+  // happen not to be deleted yet.
   for (const group of created ? groupsOf(queue).slice(1) : [])
     await client.call(QueuesService.settleJobs, { queue, group })
   return queue
 }
 
-function someJob(history: History, queue: string): stratalog.v1.DelayedJob.$Properties {
+function randomJob(history: History, queue: string): stratalog.v1.DelayedJob.$Properties {
   return {
     key: history.pick([null, Buffer.alloc(0), Buffer.from('ann'), Buffer.from('bob')]),
-    value: history.chance(0.9) ? history.value() : null,
-    headers: history.chance(0.3) ? [{ key: 'trace', value: history.value() }, { key: 'none' }] : [],
+    value: history.chance(0.9) ? history.uniqueValue() : null,
+    headers: history.chance(0.3) ? [{ key: 'trace', value: history.uniqueValue() }, { key: 'none' }] : [],
     priority: queue === 'urgent' ? history.between(0, 2) : 0,
   }
 }
 
 async function putJobs(history: History, queue: string): Promise<void> {
-  const jobs = Array.from({ length: history.between(2, 6) }, () => someJob(history, queue))
-  if (history.chance(0.4)) jobs.push({ ...someJob(history, queue), id: history.pick(JOB_IDS), unlessPut: true })
+  const jobs = Array.from({ length: history.between(2, 6) }, () => randomJob(history, queue))
+  if (history.chance(0.4)) jobs.push({ ...randomJob(history, queue), id: history.pick(JOB_IDS), unlessPut: true })
   await history.site.client.call(QueuesService.delayJobs, { queue, jobs })
 }
 
 /**
- * @param outcomeOf null leaves the job in flight.
- * @returns the jobs that it has settled.
+ * Takes some jobs as a worker of `group`, and reports an outcome for each.
+ * @param outcomeOf returns a job's outcome, or null to leave the job in flight.
+ * @returns the results that were reported.
  */
 async function work(
   history: History,
@@ -61,7 +63,7 @@ async function work(
 
 export async function changeQueue(history: History): Promise<void> {
   const { client } = history.site
-  const queue = await someQueue(history)
+  const queue = await randomQueue(history)
   await putJobs(history, queue)
   const group = history.pick(groupsOf(queue))
   if (history.chance(0.1)) {
@@ -76,9 +78,9 @@ export async function changeQueue(history: History): Promise<void> {
   await work(history, queue, group, () => history.pick(outcomes))
 }
 
-/** The rate limit is never reached. */
+/** Sets a group's pause state, bindings and rate limit. The rate limit is too high to be reached. */
 export async function changeQueueControls(history: History): Promise<void> {
-  const queue = await someQueue(history)
+  const queue = await randomQueue(history)
   const headers = [{ key: 'trace' }, { key: 'region', value: history.pick([Buffer.of(0xff, 0), Buffer.alloc(0)]) }]
   const bindings = [{ keyPattern: history.pick(['ann', '*', '#']) }, { headers }]
   await history.site.client.call(QueueAdminService.alterQueue, {
@@ -93,7 +95,7 @@ export async function changeQueueControls(history: History): Promise<void> {
 /** Fails jobs, and sometimes works on the dead letters. */
 export async function addDeadLetters(history: History): Promise<void> {
   const { client } = history.site
-  const queue = await someQueue(history)
+  const queue = await randomQueue(history)
   await putJobs(history, queue)
   const takenCount = async (): Promise<number> => (await client.call(QueuesService.describeQueue, { queue })).taken
   const takenBefore = await takenCount()
@@ -109,9 +111,9 @@ export async function addDeadLetters(history: History): Promise<void> {
 
 export async function changeDelayedJobs(history: History): Promise<void> {
   const { client } = history.site
-  const queue = await someQueue(history)
+  const queue = await randomQueue(history)
   const jobs = Array.from({ length: history.between(1, 4) }, () => ({
-    ...someJob(history, queue),
+    ...randomJob(history, queue),
     id: history.chance(0.5) ? history.pick(JOB_IDS) : '',
     delayMs: history.pick([2, 30, 2400]) * HOUR_MS,
   }))
@@ -121,10 +123,10 @@ export async function changeDelayedJobs(history: History): Promise<void> {
 
 export async function changeSchedule(history: History): Promise<void> {
   const { client } = history.site
-  const queue = await someQueue(history)
+  const queue = await randomQueue(history)
   const id = history.pick(['report', 'cleanup'])
   // The cron expression names a time so rare that it does not come while a test runs.
   const times = history.pick([{ everyMs: 20 * HOUR_MS }, { cron: '17 3 29 2 *', timeZone: 'Europe/Berlin' }])
   if (history.chance(0.2)) await client.call(QueuesService.cancelJob, { queue, id })
-  else await client.call(QueuesService.delayJobs, { queue, jobs: [{ ...someJob(history, queue), id, ...times }] })
+  else await client.call(QueuesService.delayJobs, { queue, jobs: [{ ...randomJob(history, queue), id, ...times }] })
 }

@@ -9,12 +9,12 @@ import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { HOUR_MS } from './history.ts'
-import { eventually, Site, textOf } from './site.ts'
+import { BackupTestCluster, eventually, textOf } from './site.ts'
 
-let source: Site
-let target: Site
+let source: BackupTestCluster
+let target: BackupTestCluster
 before(async () => {
-  ;[source, target] = await Promise.all([Site.start(), Site.start()])
+  ;[source, target] = await Promise.all([BackupTestCluster.start(), BackupTestCluster.start()])
 })
 after(async () => {
   await source[Symbol.asyncDispose]()
@@ -26,7 +26,7 @@ async function delay(queue: string, jobs: stratalog.v1.DelayedJob.$Properties[])
   await source.client.call(QueuesService.delayJobs, { queue, jobs })
 }
 
-async function waiting({ client }: Site, queue: string): Promise<(string | null)[]> {
+async function waiting({ client }: BackupTestCluster, queue: string): Promise<(string | null)[]> {
   return (await client.call(QueuesService.peekJobs, { queue, count: 1000 })).jobs.map(({ value }) => textOf(value))
 }
 
@@ -55,13 +55,13 @@ test('the start offset of a share group that has had no member is restored', asy
   const { offset } = await source.producer.send({ topic: 'started', value: 'first' })
   const topics = [{ topicName: 'started', partitions: [{ partitionIndex: 0, startOffset: offset }] }]
   await eventually(async () => {
-    using kafka = await source.kafkaCoordinator('starters')
+    using kafka = await source.connectKafkaCoordinator('starters')
     assert.equal((await kafka.call(AlterShareGroupOffsets, 0, { groupId: 'starters', topics })).errorCode, 0)
   })
   await source.run('backup', directory.path)
-  await using later = await Site.start()
+  await using later = await BackupTestCluster.start()
   await later.run('restore', directory.path)
-  using kafka = await later.kafkaCoordinator('starters')
+  using kafka = await later.connectKafkaCoordinator('starters')
   const { groups } = await kafka.call(DescribeShareGroupOffsets, 1, { groups: [{ groupId: 'starters', topics: null }] })
   const { startOffset, lag } = groups[0]!.topics[0]!.partitions[0]!
   assert.deepEqual([startOffset, lag], [offset, 1])
@@ -78,7 +78,7 @@ test('a topic that became a queue keeps its unfinished jobs beyond its retention
   await adopted.putMany([1, 2])
   await (await adopted.take()).done()
   await source.run('backup', directory.path, '--topic', 'adopted')
-  await using later = await Site.start()
+  await using later = await BackupTestCluster.start()
   await later.run('restore', directory.path)
   await later.client.admin.createTopic({
     name: 'witness',
@@ -206,7 +206,11 @@ test('a user sees the state of groups that it may describe, across pages, and is
   using directory = new TemporaryDirectory()
   const password = 'a long enough password'
   writeFileSync(directory.join('password'), password)
-  await using site = await Site.start(1, { 'super.users': 'User:ANONYMOUS', auth: 'optional', rights: 'on' })
+  await using site = await BackupTestCluster.start(1, {
+    'super.users': 'User:ANONYMOUS',
+    auth: 'optional',
+    rights: 'on',
+  })
   const { admin } = site.client
   const { name: topic } = await admin.createTopic({ name: 'wide', partitionCount: 10 })
   const offsets = Array.from({ length: 10 }, (_, partition) => ({

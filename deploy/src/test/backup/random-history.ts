@@ -1,6 +1,7 @@
 /**
- * Builds a random history with every kind of state on real brokers, takes incremental backups at random points, restores the last one
- * into an empty cluster, and compares what clients can observe in both. The seed fixes the steps, though not the brokers' timing.
+ * Builds a random history with every kind of state on real brokers, and takes incremental backups at random points.
+ * Then restores the last backup into an empty cluster, and compares what clients can observe in both clusters.
+ * The seed determines the steps, though not the brokers' timing.
  */
 import assert from 'node:assert/strict'
 import { QueuesService, type StateKind } from '@stratalog/proto'
@@ -10,10 +11,10 @@ import { TemporaryDirectory } from '../temporary-directory.ts'
 import { killedAt } from './failing-files.ts'
 import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
-import { eventually, Site } from './site.ts'
+import { BackupTestCluster, eventually } from './site.ts'
 import { STEPS } from './steps.ts'
 
-/** Every kind occurs in every history; these are drawn again, because their steps interact with earlier backups. */
+/** The kinds that are drawn most often, because their steps interact with earlier backups. All others occur too. */
 const FREQUENT_KINDS: readonly StateKind[] = ['topic', 'compacted-topic', 'queue', 'delayed-job']
 /** One seed in this many uses three-broker clusters. */
 const REPLICATED_EVERY = 8
@@ -22,7 +23,7 @@ export async function runRandomHistory(seed: number): Promise<void> {
   const brokerCount = seed % REPLICATED_EVERY === 0 ? 3 : 1
   using directory = new TemporaryDirectory()
   const path = directory.join('backup')
-  await using source = await Site.start(brokerCount, {
+  await using source = await BackupTestCluster.start(brokerCount, {
     'topic.defaults.retention.ms': seed % 2 === 0 ? -1 : 1000 * HOUR_MS,
   })
   const history = new History(source, seed)
@@ -37,7 +38,7 @@ export async function runRandomHistory(seed: number): Promise<void> {
   assert.doesNotMatch(stderr.replaceAll('warning: RECORDS_MISSED', ''), /warning/)
   await source.run('backup', 'verify', path)
 
-  await using target = await Site.start(brokerCount)
+  await using target = await BackupTestCluster.start(brokerCount)
   await target.run('restore', path)
   if (history.chance(0.3)) await target.run('restore', path)
   if (history.chance(0.3)) await target.restart()
@@ -72,7 +73,7 @@ async function endTransaction(history: History): Promise<void> {
   history.endTransaction = null
 }
 
-/** A run that ends at one of its file operations, unless it has fewer. */
+/** Runs a backup that is killed at file operation number `operation`. It completes if it needs fewer operations. */
 async function killedBackup({ site }: History, path: string, operation: number): Promise<void> {
   using folder = new BackupDirectory(path, killedAt(operation))
   const options = {
@@ -92,20 +93,27 @@ async function killedBackup({ site }: History, path: string, operation: number):
   await takeBackup(site.client, folder, options).catch((error: unknown) => assert.match(String(error), /killed/))
 }
 
-/** Retries, because brokers that have just restarted refuse some requests, and due jobs take a moment to be enqueued. */
-async function assertEqual(source: Site, target: Site, observation: (site: Site) => Promise<unknown>): Promise<void> {
+/**
+ * Asserts that an observation is equal in both clusters. It retries, because brokers that have just restarted reject
+ * some requests, and due jobs take a moment to be enqueued.
+ */
+async function assertEqual(
+  source: BackupTestCluster,
+  target: BackupTestCluster,
+  observation: (site: BackupTestCluster) => Promise<unknown>,
+): Promise<void> {
   await eventually(async () => {
     const [expected, actual] = await Promise.all([observation(source), observation(target)])
     assert.deepEqual(actual, expected)
   })
 }
 
-/** Both clusters deduplicate the same job ids, and enqueue the same jobs as time passes. */
-async function assertSameFuture(source: Site, target: Site): Promise<void> {
+/** Asserts that both clusters deduplicate the same job ids, and enqueue the same jobs as time passes. */
+async function assertSameFuture(source: BackupTestCluster, target: BackupTestCluster): Promise<void> {
   const sites = [source, target]
   const queues = (await source.topics()).map(({ name }) => name).filter((name) => QUEUES.includes(name))
   const jobs = JOB_IDS.slice(0, 2).map((id) => ({ id, unlessPut: true, value: Buffer.from('again') }))
-  const putAgain = ({ client }: Site): Promise<unknown> =>
+  const putAgain = ({ client }: BackupTestCluster): Promise<unknown> =>
     Promise.all(queues.map((queue) => eventually(() => client.call(QueuesService.delayJobs, { queue, jobs }))))
   await Promise.all(sites.map(putAgain))
   await assertEqual(source, target, observeJobs)

@@ -26,7 +26,7 @@ const SETTINGS = {
   'offsets.topic.partitions': 2,
 }
 
-export class Site implements AsyncDisposable {
+export class BackupTestCluster implements AsyncDisposable {
   readonly brokers: readonly TestBroker[]
   readonly bootstrap: string
   readonly client: Client
@@ -41,10 +41,13 @@ export class Site implements AsyncDisposable {
     this.producer = createProducer(this.client)
   }
 
-  static async start(brokerCount = 1, given: Readonly<Record<string, string | number>> = {}): Promise<Site> {
-    const settings = { ...SETTINGS, ...given }
-    if (brokerCount === 1) return new Site([await startTestBroker({ settings })])
-    return new Site((await startTestCluster({ brokerCount, settings })).brokers)
+  static async start(
+    brokerCount = 1,
+    settingOverrides: Readonly<Record<string, string | number>> = {},
+  ): Promise<BackupTestCluster> {
+    const settings = { ...SETTINGS, ...settingOverrides }
+    if (brokerCount === 1) return new BackupTestCluster([await startTestBroker({ settings })])
+    return new BackupTestCluster((await startTestCluster({ brokerCount, settings })).brokers)
   }
 
   /** Runs the CLI, and asserts that it succeeds. */
@@ -71,13 +74,13 @@ export class Site implements AsyncDisposable {
     return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
   }
 
-  kafka(brokerId = 1): Promise<KafkaWireClient> {
+  connectKafka(brokerId = 1): Promise<KafkaWireClient> {
     return KafkaWireClient.connect(this.brokers[brokerId - 1]!.bootstrap)
   }
 
-  async kafkaCoordinator(groupId: string): Promise<KafkaWireClient> {
+  async connectKafkaCoordinator(groupId: string): Promise<KafkaWireClient> {
     const { brokerId } = await this.client.groups.findCoordinator(groupId, {})
-    return await this.kafka(brokerId!)
+    return await this.connectKafka(brokerId!)
   }
 
   /** Restarts all brokers, so that the coordinators lose their in-memory state. */

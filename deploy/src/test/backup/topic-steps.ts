@@ -5,11 +5,11 @@ import { formatAddress } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
 import { ProduceService, TransactionsService } from '@stratalog/proto'
 import { COMPACTED_TOPIC, type History, HOUR_MS, PLAIN_TOPICS } from './history.ts'
-import { eventually, type Site } from './site.ts'
+import { type BackupTestCluster, eventually } from './site.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 const KEYS = ['tea', 'rice', 'salt', 'oil']
-export const COMPACTED: Readonly<Record<string, string>> = {
+export const COMPACTED_TOPIC_CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'compact',
   'segment.ms': '1',
   'delete.retention.ms': '0',
@@ -41,8 +41,8 @@ async function produce(history: History, topic: string, partitionCount: number):
       topic,
       partition: history.between(0, partitionCount - 1),
       key: history.chance(0.5) ? history.pick(KEYS) : null,
-      value: history.chance(0.9) ? history.value() : null,
-      headers: history.chance(0.3) ? { trace: history.value(), empty: '' } : {},
+      value: history.chance(0.9) ? history.uniqueValue() : null,
+      headers: history.chance(0.3) ? { trace: history.uniqueValue(), empty: '' } : {},
     })
   })
   await Promise.all(sends)
@@ -52,19 +52,22 @@ async function produce(history: History, topic: string, partitionCount: number):
 export async function changeCompactedTopic(history: History): Promise<void> {
   const { site } = history
   const { admin } = site.client
-  const { name: topic } = await history.topic(COMPACTED_TOPIC, { ...COMPACTED, 'segment.ms': String(HOUR_MS) })
-  // Without a producer id, so that compaction may merge the emptied batches.
+  const { name: topic } = await history.topic(COMPACTED_TOPIC, {
+    ...COMPACTED_TOPIC_CONFIGS,
+    'segment.ms': String(HOUR_MS),
+  })
+  // Records are sent without a producer id, so that compaction may merge the emptied batches.
   const send = (key: string, value: Buffer | null): Promise<unknown> =>
     admin.produceRecords({ topic, partition: 0, records: [{ key, value }] })
-  const rollEvery = (ms: number): Promise<unknown> =>
+  const setSegmentMs = (ms: number): Promise<unknown> =>
     admin.alterTopicConfig(topic, { set: { 'segment.ms': String(ms) } })
   for (let count = history.between(1, 6); count > 0; count--) {
-    await send(history.pick(KEYS), history.chance(0.35) ? null : history.value())
+    await send(history.pick(KEYS), history.chance(0.35) ? null : history.uniqueValue())
   }
   if (history.chance(0.75)) {
-    // Its removal takes a second round of compaction, which also merges batches.
+    // Removing this tombstone takes a second round of compaction, which also merges batches.
     await send('marker', null)
-    await rollEvery(1)
+    await setSegmentMs(1)
     await eventually(async () => {
       await send('filler', Buffer.from('x'))
       const records = (await site.records(topic)).filter(({ key }) => key !== 'filler')
@@ -74,9 +77,9 @@ export async function changeCompactedTopic(history: History): Promise<void> {
         'tombstones are removed',
       )
     })
-    await rollEvery(HOUR_MS)
+    await setSegmentMs(HOUR_MS)
   }
-  // In one segment, so a later backup may find the last saved batch merged with the one before it.
+  // These two batches share a segment, so a later backup may find its last saved batch merged with the previous one.
   for (let count = 0; count < 2; count++) await send('filler', Buffer.from('x'))
 }
 
@@ -85,14 +88,15 @@ export async function runTransaction(history: History): Promise<void> {
   const { name: topic } = await history.topic('ledger')
   const end = await openTransaction(history, topic)
   // An acknowledged record that the open transaction hides from readers.
-  if (history.chance(0.5)) await history.site.producer.send({ topic, partition: 0, value: history.value() })
+  if (history.chance(0.5)) await history.site.producer.send({ topic, partition: 0, value: history.uniqueValue() })
   const isCommitted = history.chance(0.7)
   if (history.endTransaction === null && history.chance(0.3)) history.endTransaction = () => end(isCommitted)
   else await end(isCommitted)
 }
 
 /**
- * Writes records and stages an offset. It uses the wire protocol, because the producer holds a small transaction back until its commit.
+ * Opens a transaction that writes records and stages an offset. It uses the wire protocol, because the producer would
+ * buffer a small transaction until its commit.
  * @returns a function that ends the transaction.
  */
 export async function openTransaction(history: History, topic: string): Promise<(commit: boolean) => Promise<void>> {
@@ -101,7 +105,7 @@ export async function openTransaction(history: History, topic: string): Promise<
   const { transactions } = await client.call(TransactionsService.init, { count: 1, timeoutMs: 600_000 })
   const transaction = { producerId: transactions[0]!.producerId!, producerEpoch: transactions[0]!.producerEpoch ?? 0 }
   const options = { ...transaction, recordCount: 2, transactional: true, timestamp: Date.now() }
-  const recordBatch = clientBatch(history.value().toString('hex'), options)
+  const recordBatch = clientBatch(history.uniqueValue().toString('hex'), options)
   const offset = await eventually(() => produceBatch(history.site, topic, recordBatch))
   await client.groups.commitOffsets(groupId, [{ topic, partition: 0, offset }], null, { transaction })
   return async (commit) => {
@@ -111,8 +115,8 @@ export async function openTransaction(history: History, topic: string): Promise<
   }
 }
 
-/** @returns its base offset. */
-async function produceBatch({ client }: Site, topic: string, recordBatch: Buffer): Promise<number> {
+/** Sends an encoded batch to partition 0, and returns the batch's base offset. */
+async function produceBatch({ client }: BackupTestCluster, topic: string, recordBatch: Buffer): Promise<number> {
   await client.metadata.refresh([topic], {})
   using wire = new WireClient(formatAddress(await client.metadata.leader(topic, 0, {})))
   const stream = wire.stream(ProduceService.produceStream)

@@ -9,13 +9,16 @@ import { backUpPartition } from '../../cli/backup/partition-backup.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
 import { TemporaryDirectory } from '../temporary-directory.ts'
 import { History } from './history.ts'
-import { eventually, Site } from './site.ts'
-import { COMPACTED, openTransaction } from './topic-steps.ts'
+import { BackupTestCluster, eventually } from './site.ts'
+import { COMPACTED_TOPIC_CONFIGS, openTransaction } from './topic-steps.ts'
 
-let source: Site
-let target: Site
+let source: BackupTestCluster
+let target: BackupTestCluster
 before(async () => {
-  ;[source, target] = await Promise.all([Site.start(1, { 'topic.defaults.retention.ms': -1 }), Site.start()])
+  ;[source, target] = await Promise.all([
+    BackupTestCluster.start(1, { 'topic.defaults.retention.ms': -1 }),
+    BackupTestCluster.start(),
+  ])
 })
 after(async () => {
   await source[Symbol.asyncDispose]()
@@ -26,7 +29,7 @@ async function put(topic: string, key: string, value: string | null): Promise<vo
   await source.client.admin.produceRecords({ topic, partition: 0, records: [{ key, value }] })
 }
 
-async function contents(site: Site, topic: string): Promise<string[]> {
+async function contents(site: BackupTestCluster, topic: string): Promise<string[]> {
   return (await site.records(topic)).filter(({ key }) => key !== 'filler').map(({ key, value }) => `${key}=${value}`)
 }
 
@@ -37,13 +40,13 @@ async function compactTo(topic: string, expected: readonly string[]): Promise<vo
   })
 }
 
-async function configOf({ client }: Site, topic: string, key: string): Promise<string | undefined> {
+async function configOf({ client }: BackupTestCluster, topic: string, key: string): Promise<string | undefined> {
   return (await client.admin.describeTopicConfig(topic)).find((entry) => entry.key === key)?.value
 }
 
 test('a deleted key comes back only with --with-deleted, and not after --prune', async () => {
   using directory = new TemporaryDirectory()
-  await source.client.admin.createTopic({ name: 'people', partitionCount: 1, configs: COMPACTED })
+  await source.client.admin.createTopic({ name: 'people', partitionCount: 1, configs: COMPACTED_TOPIC_CONFIGS })
   await put('people', 'ann', 'secret address')
   await put('people', 'bob', '1')
   await source.run('backup', directory.path, '--topic', 'people')
@@ -71,7 +74,7 @@ test('a deleted key comes back only with --with-deleted, and not after --prune',
 
 test('a key is saved although compaction replaces it with a record beyond the planned end', async () => {
   using directory = new TemporaryDirectory()
-  await source.client.admin.createTopic({ name: 'hot', partitionCount: 1, configs: COMPACTED })
+  await source.client.admin.createTopic({ name: 'hot', partitionCount: 1, configs: COMPACTED_TOPIC_CONFIGS })
   await source.run('backup', directory.path, '--topic', 'hot')
   await put('hot', 'tea', 'old')
   const plannedEnd = 1
@@ -151,7 +154,7 @@ test("Kafka's settings are restored, also those without an effect and into a top
 
 test('a restored default does not change the retention of topics that are not in the backup', async () => {
   using directory = new TemporaryDirectory()
-  await using other = await Site.start()
+  await using other = await BackupTestCluster.start()
   await other.client.admin.alterBrokerConfig(null, { set: { 'topic.defaults.retention.ms': '60000' } })
   await other.client.admin.createTopic({ name: 'brief', partitionCount: 1 })
   await other.run('backup', directory.path)
@@ -225,7 +228,7 @@ for (const fault of ['missing', 'corrupt']) {
 
 test('a replay of a data directory warns of records beyond the checkpoint of committed offsets', async () => {
   using directory = new TemporaryDirectory()
-  await using site = await Site.start()
+  await using site = await BackupTestCluster.start()
   const [broker] = site.brokers
   await site.client.admin.createTopic({ name: 'tail', partitionCount: 1 })
   const checkpoint = join(broker!.dataDir, 'committed-offset-checkpoint')
@@ -289,8 +292,8 @@ test('a first run accepts what a failed run of release 0.2.0 has left, and lost+
 
 test('a cluster that was founded again with the same id does not continue the backup', async () => {
   using directory = new TemporaryDirectory()
-  await using first = await Site.start(1, { 'cluster.id': 'production' })
-  await using second = await Site.start(1, { 'cluster.id': 'production' })
+  await using first = await BackupTestCluster.start(1, { 'cluster.id': 'production' })
+  await using second = await BackupTestCluster.start(1, { 'cluster.id': 'production' })
   await first.client.admin.createTopic({ name: 'precious', partitionCount: 1 })
   await first.run('backup', directory.path)
   const { status, stderr } = await runCommand(['backup', directory.path, '--prune'], { bootstrap: second.bootstrap })
@@ -300,7 +303,7 @@ test('a cluster that was founded again with the same id does not continue the ba
 
 test('records that only a follower has deleted are saved from the leader', async () => {
   using directory = new TemporaryDirectory()
-  await using site = await Site.start(3)
+  await using site = await BackupTestCluster.start(3)
   const { admin } = site.client
   const partitionCount = 6
   await admin.createTopic({ name: 'uneven', partitionCount, replicationFactor: 3 })

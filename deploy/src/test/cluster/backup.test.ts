@@ -260,7 +260,7 @@ it('snapshots of data directories taken under load form a cluster with every ack
   await source.brokers.stop()
   await using copied = await DevCluster.start({ brokerCount: 3, dataDir: copies, basePort: 0 })
   await using client = createClient({ bootstrap: copied.bootstrap })
-  await source.healthy(client)
+  await source.waitUntilHealthy(client)
   const found = new Set(await recordsOf(client, 'live'))
   assert.deepEqual(
     acknowledged.filter((record) => !found.has(record)),

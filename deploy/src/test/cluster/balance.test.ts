@@ -61,8 +61,8 @@ test('a new broker receives its share of replicas under load, and operators cont
       assert.ok(Math.abs(leaderCount - 6) <= 1, `${leaderCount} leaders`)
     }
     assert.equal((await balance('--dry-run')).plan?.stepCount, 0)
-    await cluster.healthy()
-    await cluster.checkAll(TOPIC)
+    await cluster.waitUntilHealthy()
+    await cluster.assertNoRecordLost(TOPIC)
   } finally {
     await joined.stop()
   }

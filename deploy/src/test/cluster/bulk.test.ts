@@ -43,7 +43,7 @@ test('bulk data stays intact while one broker is paused, another is killed, and 
   process.kill(paused!.pid, 'SIGSTOP')
   await send().finally(() => process.kill(paused!.pid, 'SIGCONT'))
   await send()
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   const rest = async (): Promise<void> => {
     await Promise.all([send(), killed!.kill()])
     await send()
@@ -51,5 +51,5 @@ test('bulk data stays intact while one broker is paused, another is killed, and 
     await send()
   }
   await Promise.all([readAll(cluster, STEPS * STEP_COUNT), rest()])
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
 })

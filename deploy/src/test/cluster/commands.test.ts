@@ -28,7 +28,7 @@ test('the CLI shows a three-broker cluster, moves leaders, and reports a broker 
     ]),
     [1, 2, 3].map((id) => [id, 'running', 3, 'number']),
   )
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   assert.equal((await json('cluster', 'health')).healthy, true)
   assert.equal((await json('cluster', 'quorum')).voters.length, 3)
   const dryRun = await json('partition', 'move', TOPIC, '0', '--to', '2,3,1', '--dry-run')
@@ -68,5 +68,5 @@ test('the CLI shows a three-broker cluster, moves leaders, and reports a broker 
   assert.equal(problems.length, 3)
   assert.match(String((await command('broker', 'list')).stdout), /^ +3 .* - +unreachable +- +- +- +- +- +- +-$/m)
   await cluster.send(TOPIC, 100)
-  await cluster.checkAll(TOPIC)
+  await cluster.assertNoRecordLost(TOPIC)
 })

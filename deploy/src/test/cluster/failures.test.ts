@@ -56,7 +56,7 @@ describe('brokers that restart with their data', () => {
     await cluster.createTopic(TOPIC)
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(() => cluster.healthy())
+  beforeEach(() => cluster.waitUntilHealthy())
 
   it('each broker in turn is killed under load; nothing is lost, and it catches up when it is back', async () => {
     for (const brokerId of [1, 2, 3]) {
@@ -65,10 +65,10 @@ describe('brokers that restart with their data', () => {
         await cluster.send(TOPIC, 200)
         for (const partition of [0, 1, 2]) await awaitOtherLeader(cluster, partition, brokerId)
         await cluster.brokers.restart(brokerId)
-        await cluster.healthy()
+        await cluster.waitUntilHealthy()
       })
     }
-    await cluster.checkAll(TOPIC)
+    await cluster.assertNoRecordLost(TOPIC)
   })
 
   it('all brokers are killed at once, and come back with everything', async () => {
@@ -76,8 +76,8 @@ describe('brokers that restart with their data', () => {
     await Promise.all([1, 2, 3].map((id) => broker(cluster, id).kill()))
     await Promise.all([1, 2, 3].map((id) => cluster.brokers.restart(id)))
     await cluster.send(TOPIC, 100)
-    await cluster.healthy()
-    await cluster.checkAll(TOPIC)
+    await cluster.waitUntilHealthy()
+    await cluster.assertNoRecordLost(TOPIC)
   })
 
   it('a broker paused past the election timeout neither serves nor acknowledges when it resumes', async () => {
@@ -90,9 +90,9 @@ describe('brokers that restart with their data', () => {
       } finally {
         process.kill(broker(cluster, victim).pid, 'SIGCONT')
       }
-      await cluster.healthy()
+      await cluster.waitUntilHealthy()
     })
-    await cluster.checkAll(TOPIC)
+    await cluster.assertNoRecordLost(TOPIC)
   })
 })
 
@@ -104,7 +104,7 @@ test('a broker whose disk was wiped rejoins with new replicas and catches up fro
     await broker(cluster, 2).kill()
     rmSync(cluster.dataDir(2), { recursive: true })
     await cluster.brokers.restart(2)
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
   })
   await rebuilt(cluster, 2)
   const { voters } = await cluster.client.admin.describeQuorum()
@@ -116,11 +116,11 @@ test('a broker whose disk was wiped rejoins with new replicas and catches up fro
       [3, 0],
     ],
   )
-  await cluster.checkAll(TOPIC)
+  await cluster.assertNoRecordLost(TOPIC)
   // The rebuilt replica is a voter: with another broker down, it is needed for the majority.
   await broker(cluster, 3).kill()
   await cluster.send(TOPIC, 100)
-  await cluster.checkAll(TOPIC)
+  await cluster.assertNoRecordLost(TOPIC)
 })
 
 test('a stale copy of a data directory is detected', async () => {
@@ -132,15 +132,15 @@ test('a stale copy of a data directory is detected', async () => {
   cpSync(cluster.dataDir(3), copy, { recursive: true })
   await cluster.brokers.restart(3)
   await cluster.send(TOPIC, 300)
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   await broker(cluster, 3).kill()
   rmSync(cluster.dataDir(3), { recursive: true })
   cpSync(copy, cluster.dataDir(3), { recursive: true })
   await cluster.brokers.restart(3)
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   await rebuilt(cluster, 3)
   await cluster.send(TOPIC, 100)
-  await cluster.checkAll(TOPIC)
+  await cluster.assertNoRecordLost(TOPIC)
 })
 
 test('a replica with corruption at any position is rebuilt while the others serve', async () => {
@@ -157,20 +157,20 @@ test('a replica with corruption at any position is rebuilt while the others serv
   for (const [partition, damage] of damages.entries()) damage(segmentOf(folderOf(cluster, victim, partition)))
   await cluster.send(TOPIC, 100)
   await cluster.brokers.restart(victim)
-  await cluster.checkAll(TOPIC)
+  await cluster.assertNoRecordLost(TOPIC)
   await cluster.until(
     async () => {
       const copies = await generations(cluster, victim)
       if (copies.every((generation) => generation === 1)) return true
       // A flipped bit is found when it is read, which clients do at the leader.
       if (copies[0] === 0) await cluster.client.admin.transferLeader(TOPIC, 0, victim)
-      await cluster.checkAll(TOPIC)
+      await cluster.assertNoRecordLost(TOPIC)
       return false
     },
     () => 'the damaged copies were not replaced',
   )
-  await cluster.healthy()
-  await cluster.checkAll(TOPIC)
+  await cluster.waitUntilHealthy()
+  await cluster.assertNoRecordLost(TOPIC)
 })
 
 test('the broker detects a flipped bit in an unread replica, and rebuilds the replica', async () => {
@@ -180,7 +180,7 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
   })
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   const leader = await leaderOf(cluster, 0)
   const victim = [1, 2, 3].find((id) => id !== leader)!
   flipBit(segmentOf(folderOf(cluster, victim, 0)), 0.5)
@@ -188,7 +188,7 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
     async () => (await generations(cluster, victim))[0] === 1,
     () => `the copy on broker ${victim} was not replaced`,
   )
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   await cluster.until(
     async () => {
       const logs = [1, 2, 3].map((id) => readFileSync(segmentOf(folderOf(cluster, id, 0))))
@@ -197,7 +197,7 @@ test('the broker detects a flipped bit in an unread replica, and rebuilds the re
     () => 'the replicas differ',
   )
   assert.equal(await leaderOf(cluster, 0), leader)
-  await cluster.checkAll(TOPIC)
+  await cluster.assertNoRecordLost(TOPIC)
 })
 
 function segmentOf(folder: string): string {

@@ -87,7 +87,7 @@ test('a group reads every record while its coordinator is killed, and members jo
     `${ledger.counts.size} records, ${duplicates} twice; commits again ${Math.round(failoverMs)} ms after the kill`,
   )
   assert.ok(ledger.counts.size > 0 && ledger.counts.size <= written)
-  await cluster.checkAll(TOPIC)
+  await cluster.assertNoRecordLost(TOPIC)
   await using reader = createConsumer(cluster.client)
   const all = await reader.assign({ topics: [TOPIC], from: 'earliest', until: 'end' })
   for await (const { partition, offset } of all) {

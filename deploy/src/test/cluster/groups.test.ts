@@ -39,7 +39,7 @@ describe('groups of one cluster', () => {
     await cluster.createTopic(TOPIC)
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(() => cluster.healthy())
+  beforeEach(() => cluster.waitUntilHealthy())
 
   it('all brokers are killed and come back: groups, members and offsets are there', async () => {
     using groups = clientOf(cluster)
@@ -88,7 +88,7 @@ describe('groups of one cluster', () => {
       assert.equal(beat.memberEpoch, memberEpoch)
       await commit(groups, 'billing', offset + 5, memberEpoch)
       await cluster.brokers.restart(brokerId)
-      await cluster.healthy()
+      await cluster.waitUntilHealthy()
     }
   })
 
@@ -183,7 +183,7 @@ test('a pending heartbeat moves to the next coordinator when its own is stopped 
     const kept = told!.assignment!.partitions!.flatMap(({ partitions }) => partitions!)
     assert.ok(kept.length < PARTITION_COUNT, 'it is to give up some')
     await cluster.brokers.restart(brokerId)
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
   }
 })
 
@@ -213,7 +213,7 @@ test('checkpoints allow the log to be trimmed, and a broker that fell behind its
     () => 'the log of the groups is not trimmed',
   )
   await cluster.brokers.restart(away)
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   // To observe the state of the broker that was down, leave only it and the other follower up.
   await cluster.brokers.brokers[brokerId - 1]!.kill()
   await cluster.client.admin.transferLeader('__consumer_offsets', 0, away).catch(() => undefined)
@@ -246,7 +246,7 @@ test('an offsets topic created by a single broker gains replicas when others joi
     async () => (await copies()).every((count) => count === 3),
     () => 'the topic of the groups has not got its copies',
   )
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   await cluster.brokers.brokers[0]!.kill()
   assert.deepEqual(await committed(groups, 'billing'), [10, 10, 10])
 })

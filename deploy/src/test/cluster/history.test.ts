@@ -38,7 +38,7 @@ describe('replicas of one cluster', () => {
   })
   after(() => cluster[Symbol.asyncDispose]())
   beforeEach(async () => {
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
     await preferredLeads()
   })
 
@@ -84,7 +84,7 @@ describe('replicas of one cluster', () => {
           isStratalogError(error, 'OFFSET_OUT_OF_RANGE') && error.metadata['logStartOffset'] === String(deleted),
       )
       await cluster.brokers.restart(brokerId)
-      await cluster.healthy()
+      await cluster.waitUntilHealthy()
       for (const copy of addresses) {
         await cluster.until(
           async () => (await readCopy(copy, deleted - 1, visibleEnd!)) === 'OFFSET_OUT_OF_RANGE',

@@ -62,11 +62,11 @@ test('a broker that has joined restarts with the same settings, and a dead host 
     // A broker that starts again knows its settings before it knows the cluster.
     await cluster.brokers.brokers[0]!.stop()
     await cluster.brokers.restart(1)
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
     await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [5, 1, 3] })
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
     await cluster.send(TOPIC, 300)
-    await cluster.checkAll(TOPIC)
+    await cluster.assertNoRecordLost(TOPIC)
     const broken = (await logOf(fifth)).filter(({ msg }) => msg === 'the connection with a broker broke')
     assert.ok(broken.length <= 1, `one broker was stopped, and connections broke ${broken.length} times`)
   } finally {
@@ -93,14 +93,14 @@ test('a broker with an unmounted disk stays out while it has the only replica; o
   await rm(folder, { recursive: true })
   await rename(`${folder}.unmounted`, folder)
   await cluster.brokers.restart(2)
-  await cluster.healthy()
-  await cluster.checkAll('only')
+  await cluster.waitUntilHealthy()
+  await cluster.assertNoRecordLost('only')
 
   await admin.deleteTopic('only')
   await cluster.brokers.brokers[1]!.stop()
   await rm(folder, { recursive: true })
   await cluster.brokers.restart(2)
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   const logs = await Promise.all(cluster.brokers.brokers.map(logOf))
   assert.ok(logs[1]!.some(({ msg }) => /previous data directory of this broker is gone/.test(String(msg))))
   const leaders = [logs[0]!, logs[2]!].filter((log) =>
@@ -132,9 +132,9 @@ test("two brokers that come back at each other's address are found; the settings
     ),
   )
   try {
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
     await cluster.send(TOPIC, 300)
-    await cluster.checkAll(TOPIC)
+    await cluster.assertNoRecordLost(TOPIC)
   } finally {
     await Promise.all(moved.map((each) => each.stop()))
   }

@@ -10,7 +10,7 @@ const PATH = `/v1/topics/${TOPIC}`
 test('each record is delivered once and in order, whichever broker is killed', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   const { brokers } = cluster.brokers
   const seen = new Map<string, string>()
   const lastOffsets = new Map<unknown, number>()

@@ -167,7 +167,7 @@ describe('groups of Kafka clients', () => {
     assert.equal(await member.committed(), 7)
     assert.equal(await member.commit(8), 0)
     await cluster.brokers.restart(killed)
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
   })
 
   it('a service migrates from Kafka clients to native clients one process at a time', async () => {

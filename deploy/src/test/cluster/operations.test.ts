@@ -34,7 +34,7 @@ test('under load, a broker joins by address and takes over a partition, and anot
     const { admin } = cluster.client
     await cluster.whileSending(TOPIC, async () => {
       await admin.movePartition({ topic: TOPIC, partition: 0, replicas: [4, 2, 3] })
-      await cluster.healthy()
+      await cluster.waitUntilHealthy()
       assert.deepEqual((await replicasOf(cluster, 0)).sort(), [2, 3, 4])
       assert.equal(existsSync(join(cluster.dataDir(1), 'topics', `${TOPIC}-0`)), false, 'what moved away is removed')
       await admin.decommissionBroker(2)
@@ -44,7 +44,7 @@ test('under load, a broker joins by address and takes over a partition, and anot
       )
     })
     for (const partition of [0, 1, 2]) assert.ok(!(await replicasOf(cluster, partition)).includes(2))
-    await cluster.checkAll(TOPIC)
+    await cluster.assertNoRecordLost(TOPIC)
   } finally {
     await fourth.stop()
   }
@@ -57,7 +57,7 @@ describe('brokers that stay in the cluster', () => {
     await cluster.createTopic(TOPIC, 6)
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(() => cluster.healthy())
+  beforeEach(() => cluster.waitUntilHealthy())
 
   it('a broker that is drained leads nothing until that is undone; two of three cannot be', async () => {
     const { admin } = cluster.client
@@ -79,7 +79,7 @@ describe('brokers that stay in the cluster', () => {
         () => 'broker 1 does not lead what it should',
       )
     })
-    await cluster.checkAll(TOPIC)
+    await cluster.assertNoRecordLost(TOPIC)
   })
 
   it('brokers are restarted one after another without a failed write', async () => {
@@ -87,10 +87,10 @@ describe('brokers that stay in the cluster', () => {
       for (const { brokerId } of [...cluster.brokers.brokers]) {
         await cluster.brokers.brokers[brokerId - 1]!.stop()
         await cluster.brokers.restart(brokerId)
-        await cluster.healthy()
+        await cluster.waitUntilHealthy()
       }
     })
-    await cluster.checkAll(TOPIC)
+    await cluster.assertNoRecordLost(TOPIC)
   })
 
   it('every broker describes the cluster and executes admin commands', async () => {
@@ -106,7 +106,7 @@ describe('brokers that stay in the cluster', () => {
         () => `${address} does not know of all topics`,
       )
       // A new topic has a leader before all its replicas exist.
-      await cluster.healthy(client)
+      await cluster.waitUntilHealthy(client)
       let topics: TopicMetadata[] = []
       // Each broker learns of leaders by itself.
       await cluster.until(

@@ -45,12 +45,12 @@ describe('one cluster', () => {
     cluster = await TestCluster.start()
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(() => cluster.healthy())
+  beforeEach(() => cluster.waitUntilHealthy())
 
   it('over HTTP, too, each broker writes, finds and shows the records of all partitions', async () => {
     const topic = 'over-http'
     await cluster.createTopic(topic)
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
     for (const [turn, { address }] of cluster.brokers.brokers.entries()) {
       const ask = async (path: string, init: RequestInit = {}): Promise<Json> => {
         const answer = await fetch(`http://${address}/v1/topics/${topic}/${path}`, init)
@@ -90,7 +90,7 @@ describe('one cluster', () => {
   it('one broker accepts records for all partitions, and returns the position of each', async () => {
     const topic = 'placed'
     await cluster.createTopic(topic)
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
     for (const { address } of cluster.brokers.brokers) {
       using client = new WireClient(address)
       const records = Array.from({ length: 30 }, (_, i) => ({
@@ -113,7 +113,7 @@ describe('one cluster', () => {
 
   it('one broker serves the records of all leaders exactly once while a leader is killed', async () => {
     await cluster.createTopic(TOPIC)
-    await cluster.healthy()
+    await cluster.waitUntilHealthy()
     const { brokers } = cluster.brokers
     const clients = brokers.map(({ address }) => new WireClient(address))
     try {

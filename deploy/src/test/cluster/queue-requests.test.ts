@@ -12,7 +12,7 @@ test('callers receive their own replies from workers on other brokers, also afte
   const stop = new AbortController()
   const handler = ({ value }: { readonly value: number }): number => 2 * value
   await queues[0]!.putMany([])
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   const working = queues.map((queue) => queue.run({ concurrency: 4, signal: stop.signal, handler }))
   const ask = async (places: readonly number[], count: number): Promise<void> => {
     const numbers = Array.from({ length: count }, (_, i) => i)

@@ -49,7 +49,7 @@ describe('a queue whose brokers are killed', () => {
       // Leaders are changing, and the response waits for them.
       await queue.stats()
       await cluster.brokers.restart(brokerId)
-      await cluster.healthy()
+      await cluster.waitUntilHealthy()
     }
     await cluster.until(
       async () => {

@@ -60,7 +60,7 @@ describe('one topic', () => {
     await produce(cluster.client)
   })
   after(() => cluster[Symbol.asyncDispose]())
-  beforeEach(() => cluster.healthy())
+  beforeEach(() => cluster.waitUntilHealthy())
 
   it('a replay reads what was planned, once each, while every broker is killed in turn', async () => {
     await using client = createClient({ bootstrap: cluster.brokers.bootstrap, connectTimeoutMs: 1_000 })
@@ -74,7 +74,7 @@ describe('one topic', () => {
         const brokerId = readFrom === 'leader' && leaderId !== null ? leaderId : (index % 3) + 1
         seen.push(...(await readOne(source, split, () => cluster.brokers.brokers[brokerId - 1]!.kill())))
         await cluster.brokers.restart(brokerId)
-        await cluster.healthy()
+        await cluster.waitUntilHealthy()
       }
       assert.equal(new Set(seen).size, RECORDS)
       assert.equal(seen.length, RECORDS)

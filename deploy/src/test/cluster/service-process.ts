@@ -15,8 +15,8 @@ const client = createClient({ bootstrap, closeTimeoutMs: NEVER_MS })
 const producer = createProducer(client)
 const consumer = createConsumer(client)
 
-function report(what: string, value = ''): void {
-  writeSync(1, `${what} ${value}\n`)
+function report(event: string, value = ''): void {
+  writeSync(1, `${event} ${value}\n`)
 }
 
 process.once('SIGTERM', async () => {

@@ -1,8 +1,8 @@
 /**
  * Three real broker processes for a test, with a client, a steady producer, and a final check for lost records.
  *
- * Every record that was acknowledged is remembered with its offset; `checkAll` reads each partition to its end and finds
- * every one of them there, once and unchanged.
+ * Every acknowledged record is remembered with its offset. `assertNoRecordLost` reads each partition to its end, and
+ * checks that each of these records is there, once and unchanged.
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -17,8 +17,8 @@ const DEADLINE_MS = 120_000
 /** Poll interval for conditions; each cluster query costs all brokers some work. */
 const POLL_MS = 100
 /** The delay between two records of each sender. */
-const PACE_MS = 20
-/** Partitions that records go to, in turn; topics have as many or more. */
+const SEND_INTERVAL_MS = 20
+/** Records are sent round-robin to this many partitions. A topic must have at least as many. */
 const PARTITION_COUNT = 3
 
 interface Acknowledged {
@@ -32,7 +32,7 @@ export class TestCluster implements AsyncDisposable {
   readonly client: Client
   readonly #folder: TemporaryDirectory
   readonly #acknowledged = new Map<string, Acknowledged>()
-  #sent = 0
+  #sentCount = 0
 
   private constructor(brokers: DevCluster, folder: TemporaryDirectory) {
     this.brokers = brokers
@@ -72,17 +72,17 @@ export class TestCluster implements AsyncDisposable {
     await Promise.all(Array.from({ length: count }, () => this.#sendOne(producer, topic)))
   }
 
-  /** Sends one record after another, a few at a time, while `during` runs. Rejects if a write fails. */
+  /** Sends records continuously from three concurrent senders while `during` runs. Rejects if a write fails. */
   async whileSending(topic: string, during: () => Promise<void>): Promise<void> {
     await using producer = createProducer(this.client)
     let done = false
-    const one = async (): Promise<void> => {
+    const sendLoop = async (): Promise<void> => {
       while (!done) {
         await this.#sendOne(producer, topic)
-        await delay(PACE_MS)
+        await delay(SEND_INTERVAL_MS)
       }
     }
-    const senders = Promise.all([one(), one(), one()])
+    const senders = Promise.all([sendLoop(), sendLoop(), sendLoop()])
     try {
       await Promise.race([during(), senders])
     } finally {
@@ -92,7 +92,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Reads the whole topic and asserts that every acknowledged record appears once, at its acknowledged offset. */
-  async checkAll(topic: string): Promise<void> {
+  async assertNoRecordLost(topic: string): Promise<void> {
     const found = new Map<string, string>()
     await using consumer = createConsumer(this.client)
     const subscription = await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' })
@@ -107,16 +107,16 @@ export class TestCluster implements AsyncDisposable {
     assert.ok(this.#acknowledged.size > 0)
   }
 
-  /** Resolves when all partitions have a leader and all of their replicas are live and caught up, and nothing moves. */
-  async healthy(client: Client = this.client): Promise<void> {
-    let last = ''
+  /** Resolves when every partition has a leader, all replicas are live and caught up, and no move is in progress. */
+  async waitUntilHealthy(client: Client = this.client): Promise<void> {
+    let lastProblems = ''
     await this.until(
       async () => {
         const { problems, partitions } = await client.admin.describeCluster({ timeoutMs: 5000 })
-        last = problems.join('; ')
+        lastProblems = problems.join('; ')
         return problems.length === 0 && partitions.moving === 0
       },
-      () => `the cluster is not healthy: ${last}`,
+      () => `the cluster is not healthy: ${lastProblems}`,
     )
   }
 
@@ -142,7 +142,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   async #sendOne(producer: Producer, topic: string): Promise<void> {
-    const number = ++this.#sent
+    const number = ++this.#sentCount
     const value = `record ${number}`
     const { partition, offset } = await producer.send({ topic, partition: number % PARTITION_COUNT, value })
     this.#acknowledged.set(value, { partition, offset })

@@ -18,7 +18,7 @@ let cluster: TestCluster
 let address: string
 before(async () => {
   cluster = await TestCluster.start()
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   address = cluster.brokers.broker(1).address
 })
 after(() => cluster[Symbol.asyncDispose]())

@@ -26,7 +26,7 @@ export class Cli {
 
   /**
    * The committed records of a topic, one line each.
-   * @param format as for `consume --format`, without the newline.
+   * @param format a template for `consume --format`, without the newline.
    */
   async consume(topic: string, format: string): Promise<string[]> {
     return linesOf(await this.run(['consume', topic, '--format', `${format}\\n`, '--quiet']))

@@ -1,6 +1,7 @@
 /**
- * The queries whose results each archive stores in `expected/`, by file name. A `.txt` file holds lines, which are compared in any order
- * because each one identifies its record or entry. A `.json` file holds one value.
+ * The queries of the compatibility checks, by file name. Each archive of an earlier release's data stores the results
+ * in `expected/`. A `.txt` file holds lines, which are compared in any order because each line identifies its record or
+ * entry. A `.json` file holds one value.
  */
 import type { Cli } from './cli.ts'
 
@@ -26,12 +27,13 @@ export const OBSERVATIONS: ReadonlyMap<string, Observation> = new Map<string, Ob
   ['topics.json', topics],
   ['billing.json', (cli) => committedOffsets(cli, 'billing')],
   // Since 0.2.0:
-  ['users.txt', (cli) => listed(cli, ['user', 'list'], ['name', 'mechanisms'])],
+  ['users.txt', (cli) => listFields(cli, ['user', 'list'], ['name', 'mechanisms'])],
   [
     'acls.txt',
-    (cli) => listed(cli, ['acl', 'list'], ['principal', 'resourceType', 'pattern', 'name', 'operation', 'permission']),
+    (cli) =>
+      listFields(cli, ['acl', 'list'], ['principal', 'resourceType', 'pattern', 'name', 'operation', 'permission']),
   ],
-  ['quotas.txt', (cli) => listed(cli, ['quota', 'list'], ['entity', 'quotas'])],
+  ['quotas.txt', (cli) => listFields(cli, ['quota', 'list'], ['entity', 'quotas'])],
   [
     'kafka-readers.txt',
     async (cli) => (await committedOffsets(cli, 'kafka-readers')).map((row) => JSON.stringify(row)),
@@ -44,7 +46,7 @@ export const OBSERVATIONS: ReadonlyMap<string, Observation> = new Map<string, Ob
     (queue) =>
       [
         `${queue}-jobs.txt`,
-        (cli: Cli) => listed(cli, ['queue', 'peek', queue, '--count', '50'], ['id', 'value']),
+        (cli: Cli) => listFields(cli, ['queue', 'peek', queue, '--count', '50'], ['id', 'value']),
       ] as const,
   ),
 ])
@@ -53,7 +55,7 @@ function pick(row: Row, fields: readonly string[]): unknown[] {
   return fields.map((field) => row[field])
 }
 
-async function listed(cli: Cli, args: readonly string[], fields: readonly string[]): Promise<string[]> {
+async function listFields(cli: Cli, args: readonly string[], fields: readonly string[]): Promise<string[]> {
   return (await cli.json<Row[]>(...args)).map((row) => JSON.stringify(pick(row, fields)))
 }
 

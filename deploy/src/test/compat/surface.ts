@@ -1,4 +1,7 @@
-/** The names that this checkout offers, in the format of the lists in `testdata/api`. */
+/**
+ * The public names of this checkout (commands, settings, exports, routes and metrics), in the format of the lists in
+ * `testdata/api`.
+ */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -9,10 +9,11 @@ import { ROOT, typePaths } from './examples.ts'
 const DEADLINE_MS = 60_000
 
 /**
- * @param files names in the directory.
+ * Type-checks example programs.
+ * @param files the names of the files in the directory.
  * @returns the compiler's errors; empty if there are none.
  */
-export function typeErrorsIn(folder: string, files: readonly string[]): Promise<string> {
+export function typeErrorsIn(directory: string, files: readonly string[]): Promise<string> {
   const compilerOptions = {
     paths: typePaths(),
     strict: true,
@@ -24,10 +25,10 @@ export function typeErrorsIn(folder: string, files: readonly string[]): Promise<
     typeRoots: [join(ROOT, 'node_modules/@types')],
     types: ['node'],
   }
-  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ files, compilerOptions }))
+  writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ files, compilerOptions }))
   const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
   return new Promise((resolve) => {
-    execFile(process.execPath, [compiler, '-p', folder], { cwd: folder }, (_, stdout, stderr) =>
+    execFile(process.execPath, [compiler, '-p', directory], { cwd: directory }, (_, stdout, stderr) =>
       resolve(stdout + stderr),
     )
   })
@@ -39,16 +40,16 @@ export class ExampleProgram {
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown[]>
 
-  /** @param given JavaScript that defines the names that the example assumes. */
-  constructor(folder: string, text: string, bootstrap: string, given: string) {
+  /** @param prelude JavaScript that defines the names that the example uses without declaring them. */
+  constructor(directory: string, text: string, bootstrap: string, prelude: string) {
     const program = text
       .replace(/listen: '[^']*'/, "listen: '127.0.0.1:0'")
       .replaceAll(/'(127\.0\.0\.1:9400|broker-1:9400[^']*)'/g, `'${bootstrap}'`)
-    writeFileSync(join(folder, 'example.ts'), program)
-    writeFileSync(join(folder, 'given.js'), given)
+    writeFileSync(join(directory, 'example.ts'), program)
+    writeFileSync(join(directory, 'given.js'), prelude)
     const args = ['--no-warnings', '--import', './given.js', 'example.ts']
     const env = { ...process.env, STRATALOG_PEER__LISTEN: '127.0.0.1:0' }
-    this.#child = spawn(process.execPath, args, { cwd: folder, env, timeout: DEADLINE_MS })
+    this.#child = spawn(process.execPath, args, { cwd: directory, env, timeout: DEADLINE_MS })
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {
         this.output += chunk.toString()
@@ -58,7 +59,7 @@ export class ExampleProgram {
   }
 
   /** Resolves when the output holds that text. */
-  async says(text: string): Promise<void> {
+  async waitForOutput(text: string): Promise<void> {
     while (!this.output.includes(text)) {
       const end = await Promise.race([this.#ended, once(this.#child.stdout!, 'data').then(() => null)])
       assert.ok(
@@ -72,7 +73,7 @@ export class ExampleProgram {
     this.#child.kill('SIGTERM')
   }
 
-  async succeeds(): Promise<void> {
+  async waitForSuccess(): Promise<void> {
     const [status] = await this.#ended
     assert.equal(status, 0, this.output)
   }

@@ -38,8 +38,8 @@ for (const [name, { output, runsUntilStopped }] of Object.entries(PROGRAMS)) {
       broker.bootstrap,
       setup,
     )
-    await program.says(output)
+    await program.waitForOutput(output)
     if (runsUntilStopped) program.stop()
-    await program.succeeds()
+    await program.waitForSuccess()
   })
 }

@@ -17,7 +17,7 @@ interface Package {
 
 /** A fenced block of a page. */
 export interface Example {
-  /** The page, from the root. */
+  /** The page's path, relative to the repository's root. */
   readonly page: string
   readonly text: string
 }
@@ -28,7 +28,7 @@ export function examplesOf(page: string, language: string): Example[] {
   return [...blocks].map(([, text = '']) => ({ page, text }))
 }
 
-/** The packages by name; a later one of the same name is what an earlier one stands for. */
+/** The packages that have exports, by name. If two have the same name, the later one in `PACKAGES` is used. */
 function packages(): Map<string, Package> {
   const found = PACKAGES.map((path): Package => {
     const folder = join(ROOT, path)

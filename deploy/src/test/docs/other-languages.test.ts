@@ -122,7 +122,7 @@ class Worker {
 async function check(start: (addresses: readonly string[]) => Worker): Promise<void> {
   await using cluster = await TestCluster.start()
   await cluster.createTopic('orders', 6)
-  await cluster.healthy()
+  await cluster.waitUntilHealthy()
   const { brokers } = cluster.brokers
   const worker = start(brokers.map(({ address }) => address))
   const reads = (count: number) =>

@@ -64,7 +64,7 @@ for (const [place, [heading, printed]] of Object.entries(PRINTED).entries()) {
     installInto(folder.path)
     const program = new ExampleProgram(folder.path, programOf(place), broker.bootstrap, GIVEN)
     try {
-      await program.says(printed)
+      await program.waitForOutput(printed)
     } finally {
       program.stop()
     }

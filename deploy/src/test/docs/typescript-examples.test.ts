@@ -91,8 +91,8 @@ test('they run against a broker', async () => {
     installInto(folder.path)
     if (page === 'proto/client/README.md') await client.admin.deleteTopic('flights')
     const program = new ExampleProgram(folder.path, examplesOf(page, 'ts')[place]!.text, broker.bootstrap, GIVEN)
-    await program.says(says)
+    await program.waitForOutput(says)
     if (page === 'consumer/README.md' && place === 0) program.stop()
-    await program.succeeds()
+    await program.waitForSuccess()
   }
 })

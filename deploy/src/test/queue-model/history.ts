@@ -13,7 +13,7 @@ export const DEADLINE_MS = 20_000
 
 const SETTINGS = { 'retention.check.ms': 100, 'offsets.topic.partitions': 2, 'shutdown.grace.ms': 0 }
 
-/** Bindings of the second group, each with its meaning. */
+/** Possible bindings of the group `audit`, each with a predicate that matches the same jobs in the model. */
 const BINDINGS: readonly [Parameters<Queue['setBindings']>[0], (spec: JobSpec) => boolean][] = [
   [[], () => true],
   [[], () => true],
@@ -21,7 +21,7 @@ const BINDINGS: readonly [Parameters<Queue['setBindings']>[0], (spec: JobSpec) =
   [[{ key: '*.b' }, { headers: { region: 'north' } }], ({ key, region }) => key === 'eu.b' || region === 'north'],
 ]
 
-/** A job that a worker of its own holds. */
+/** A job in flight, with the dedicated worker that holds it and its entry in the model. */
 export interface HeldJob {
   readonly worker: Queue<string>
   readonly job: Job<string>
@@ -35,10 +35,10 @@ export class History implements AsyncDisposable {
   /** The steps so far, for the report of a failure. */
   readonly log: string[] = []
   model!: QueueModel
-  held: HeldJob[] = []
+  heldJobs: HeldJob[] = []
   partitionCount = 0
   passedDays = 0
-  /** By group. They outlive a deletion of the queue. */
+  /** One queue client per group. The clients stay open when the queue is deleted and re-created. */
   readonly #queues: ReadonlyMap<string, Queue<string>>
   #valueCount = 0
 
@@ -75,9 +75,9 @@ export class History implements AsyncDisposable {
     this.partitionCount = hasPriorities ? 3 : this.pick([1, 1, 2])
     this.log.push(`create ${JSON.stringify({ origin, isByKey, hasPriorities, attemptsMax, bindings })}`)
     const partitions = hasPriorities ? {} : { partitionCount: this.partitionCount }
-    if (origin === 'another client') await this.#start(partitions)
+    if (origin === 'another client') await this.#initializeWithWorker(partitions)
     else if (origin !== 'options') await this.#createTopic(partitions.partitionCount ?? 1, origin !== 'topic')
-    await this.#start({ ...partitions, priorities: hasPriorities, order: isByKey ? 'key' : 'put' })
+    await this.#initializeWithWorker({ ...partitions, priorities: hasPriorities, order: isByKey ? 'key' : 'put' })
     await this.client.admin.alterTopicConfig(QUEUE, { set: { 'queue.attempts': String(attemptsMax) } })
     await this.queue('audit').setBindings(bindings)
     if (this.chance(0.3)) await this.queue().setRateLimit({ max: 5, periodMs: 10 })
@@ -96,8 +96,8 @@ export class History implements AsyncDisposable {
       await admin.produceRecords({ topic: QUEUE, partition: 0, records: [{ value: Buffer.from('"old"') }] })
   }
 
-  /** A worker that comes before the first job. */
-  async #start(options: Parameters<typeof createQueue<string>>[2]): Promise<void> {
+  /** Runs a worker briefly before the first job is put, which creates the queue with `options`. */
+  async #initializeWithWorker(options: Parameters<typeof createQueue<string>>[2]): Promise<void> {
     await using worker = createQueue<string>(this.client, QUEUE, options)
     await (await worker.take({ waitMs: 0 }))?.done()
   }
@@ -116,7 +116,7 @@ export class History implements AsyncDisposable {
 
   /** Closes the workers that hold jobs, without an acknowledgement. */
   async dropHeld(): Promise<void> {
-    await Promise.all(this.held.splice(0).map(({ worker }) => worker.close({ timeoutMs: 0 })))
+    await Promise.all(this.heldJobs.splice(0).map(({ worker }) => worker.close({ timeoutMs: 0 })))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * An in-memory model of the guarantees in docs/queues.md for one queue. Time is counted in days, because a history
- * advances the broker's date by whole days and every delay ends between two of them.
+ * advances the broker's date by whole days and every delay expires partway through a day.
  *
  * The model does not predict which job a worker receives, only which ones it may receive.
  */
@@ -29,7 +29,10 @@ export interface Entry {
   attempts: number
   /** Whether a broker restart may have forgotten the last attempt. */
   isAttemptUncertain: boolean
-  /** Whether a worker was lost that held it with other jobs. One such job of a group may be in flight at a time. */
+  /**
+   * Whether the job may have crashed its worker: a worker was lost while it held this job and others. Only one suspect
+   * job of a group may be in flight at a time.
+   */
   isSuspect: boolean
 }
 
@@ -40,33 +43,34 @@ export interface DeadLetter {
   readonly message: string | null
 }
 
-export interface LaterJob {
+/** A delayed job or a schedule. */
+export interface ScheduledEntry {
   readonly spec: JobSpec
   readonly isSchedule: boolean
   dueDay: number
 }
 
-export interface QueueShape {
+export interface QueueConfig {
   readonly isByKey: boolean
   readonly hasPriorities: boolean
   readonly attemptsMax: number
-  /** By group. */
+  /** For each group, a predicate that matches the jobs that the group receives. */
   readonly bindings: ReadonlyMap<string, (spec: JobSpec) => boolean>
 }
 
 export class QueueModel {
-  readonly shape: QueueShape
+  readonly config: QueueConfig
   readonly paused = new Set<string>()
-  /** By id, in the order in which they were put. */
-  readonly later = new Map<string, LaterJob>()
-  /** In the order in which they were enqueued. */
+  /** Delayed jobs and schedules by id, in the order in which they were put. */
+  readonly scheduled = new Map<string, ScheduledEntry>()
+  /** The unfinished jobs of all groups, in the order in which they were enqueued. */
   entries: Entry[] = []
-  dead: DeadLetter[] = []
+  deadLetters: DeadLetter[] = []
   #day = 0
   readonly #recentIds = new Set<string>()
 
-  constructor(shape: QueueShape) {
-    this.shape = shape
+  constructor(config: QueueConfig) {
+    this.config = config
   }
 
   get day(): number {
@@ -87,26 +91,26 @@ export class QueueModel {
   }
 
   delay(id: string, spec: JobSpec, days: number): void {
-    this.later.delete(id)
-    this.later.set(id, { spec, isSchedule: false, dueDay: this.#day + days })
+    this.scheduled.delete(id)
+    this.scheduled.set(id, { spec, isSchedule: false, dueDay: this.#day + days })
   }
 
-  /** Declaring a schedule that exists changes nothing. */
+  /** Declares a schedule. Does nothing if it already exists. */
   schedule(id: string, spec: JobSpec, runsNow: boolean): void {
-    if (this.later.has(id)) return
-    this.later.set(id, { spec, isSchedule: true, dueDay: this.#day + 1 })
-    if (runsNow) this.#run(spec)
+    if (this.scheduled.has(id)) return
+    this.scheduled.set(id, { spec, isSchedule: true, dueDay: this.#day + 1 })
+    if (runsNow) this.#enqueueDue(spec)
   }
 
   passDays(days: number): void {
     this.#day += days
     this.#recentIds.clear()
     this.#expire()
-    const due = [...this.later].filter(([, { dueDay }]) => dueDay <= this.#day)
+    const due = [...this.scheduled].filter(([, { dueDay }]) => dueDay <= this.#day)
     for (const [id, job] of due.sort(([, a], [, b]) => a.dueDay - b.dueDay)) {
-      this.#run(job.spec)
+      this.#enqueueDue(job.spec)
       if (job.isSchedule) job.dueDay = this.#day + 1
-      else this.later.delete(id)
+      else this.scheduled.delete(id)
     }
   }
 
@@ -119,13 +123,13 @@ export class QueueModel {
     if (this.paused.has(group)) return []
     const keys = new Set<string>()
     return this.entriesOf(group).filter(({ spec: { key }, isTaken, readyDay }) => {
-      const isBehind = this.shape.isByKey && key !== null && keys.has(key)
+      const isBlockedByKey = this.config.isByKey && key !== null && keys.has(key)
       if (key !== null) keys.add(key)
-      return !isBehind && !isTaken && readyDay <= this.#day
+      return !isBlockedByKey && !isTaken && readyDay <= this.#day
     })
   }
 
-  /** Asserts that the delivery was allowed. */
+  /** Asserts that the delivery was allowed, and marks the job as taken. */
   deliver(group: string, value: string, attempt: number): Entry {
     const allowed = this.deliverable(group)
     const candidates = allowed.filter(({ spec }) => spec.value === value)
@@ -146,31 +150,34 @@ export class QueueModel {
 
   fail(entry: Entry, message: string | null): void {
     this.finish(entry)
-    this.dead.push({ spec: entry.spec, group: entry.group, message })
+    this.deadLetters.push({ spec: entry.spec, group: entry.group, message })
   }
 
-  /** The attempt has failed. */
+  /** Applies a failed attempt: the job is retried after `days`, or dead-lettered if it has no attempts left. */
   retry(entry: Entry, message: string | null, days: number): void {
     if (this.attemptsLeft(entry) <= 0) this.fail(entry, message)
     else this.release(entry, days)
   }
 
-  /** The job is redelivered however many attempts it has had. */
+  /** Makes the job available for redelivery after `days`, regardless of how many attempts it has had. */
   release(entry: Entry, days = 0): void {
     entry.isTaken = false
     entry.readyDay = this.#day + days
     this.#expire()
   }
 
-  /** Its worker was lost with several jobs, so it is not dead-lettered, and a last attempt is not counted. */
-  suspect(entry: Entry): void {
+  /**
+   * Releases a job whose worker was lost while it held several jobs. The job is not dead-lettered, and if this was its
+   * last attempt, the attempt is not counted.
+   */
+  markSuspect(entry: Entry): void {
     if (this.attemptsLeft(entry) <= 0) entry.attempts--
     entry.isSuspect = true
     this.release(entry)
   }
 
   attemptsLeft({ spec, attempts }: Entry): number {
-    return (spec.attemptsMax ?? this.shape.attemptsMax) - attempts
+    return (spec.attemptsMax ?? this.config.attemptsMax) - attempts
   }
 
   isExpired({ expiryDay }: Entry): boolean {
@@ -178,18 +185,18 @@ export class QueueModel {
   }
 
   redrive(letter: DeadLetter): void {
-    this.dead = this.dead.filter((each) => each !== letter)
+    this.deadLetters = this.deadLetters.filter((each) => each !== letter)
     this.#add(letter.spec, letter.group, Number.POSITIVE_INFINITY)
   }
 
-  #run(spec: JobSpec): void {
+  #enqueueDue(spec: JobSpec): void {
     if (spec.putId !== null) this.#recentIds.add(spec.putId)
     this.#enqueue(spec)
   }
 
   #enqueue(spec: JobSpec): void {
     const expiryDay = spec.hasTtl ? this.#day + 1 : Number.POSITIVE_INFINITY
-    for (const [group, matches] of this.shape.bindings) if (matches(spec)) this.#add(spec, group, expiryDay)
+    for (const [group, matches] of this.config.bindings) if (matches(spec)) this.#add(spec, group, expiryDay)
   }
 
   #add(spec: JobSpec, group: string, expiryDay: number): void {
@@ -200,7 +207,7 @@ export class QueueModel {
   #expire(): void {
     for (const entry of this.entries.filter((each) => !each.isTaken && this.isExpired(each))) {
       this.finish(entry)
-      this.dead.push({ spec: entry.spec, group: entry.group, message: null })
+      this.deadLetters.push({ spec: entry.spec, group: entry.group, message: null })
     }
   }
 }

@@ -16,10 +16,10 @@ const MUTANTS: readonly PlantedBug<object>[] = [
     'orders-a-key-within-one-partition',
     'coordinator/queues/keyed-jobs.ts',
     'key: keyOf(content),',
-    'key: content.key && known.partition + keyOf(content),',
+    'key: content.key && tracked.partition + keyOf(content),',
   ),
   mutant('omits-the-stack', DEAD_LETTERS, 'dead.error?.stack || null', 'null'),
-  mutant('redrives-without-the-priority', DEAD_LETTERS, 'priorityOf(own, partition) }', '0 }'),
+  mutant('redrives-without-the-priority', DEAD_LETTERS, 'priorityOf(keptHeaders, partition) }', '0 }'),
   mutant('redrives-to-all-groups', DEAD_LETTERS, 'if (!group || partition < 0) return job', 'if (job) return job'),
   mutant('lets-a-redriven-job-expire', DEAD_LETTERS, 'JOB_HEADERS.redriven,', "'unused',"),
   mutant(

@@ -24,10 +24,13 @@ export async function eventually(check: () => Promise<void>): Promise<void> {
   }
 }
 
-/** Waits, because due jobs are enqueued and failed jobs are dead-lettered in the background. */
+/**
+ * Asserts that the broker agrees with the model. It retries, because due jobs are enqueued and failed jobs are
+ * dead-lettered in the background.
+ */
 export async function assertAgreement(history: History): Promise<void> {
   await eventually(async () => {
-    await assertLaterJobs(history)
+    await assertScheduledJobs(history)
     for (const group of GROUPS) await assertJobs(history, group)
     await assertDeadLetters(history)
   })
@@ -51,15 +54,15 @@ async function assertJobs(history: History, group: string): Promise<void> {
       group,
       open: entries.length,
       taken: states.filter((each) => each === 'taken').length,
-      scheduled: model.later.size,
+      scheduled: model.scheduled.size,
     },
   )
 }
 
-async function assertLaterJobs(history: History): Promise<void> {
+async function assertScheduledJobs(history: History): Promise<void> {
   const queue = history.queue()
   const jobs = [...(await listOf(queue.schedules())), ...(await listOf(queue.delayedJobs()))]
-  const expected = [...history.model.later].map(([id, { spec }]) => `${id} ${spec.value}`)
+  const expected = [...history.model.scheduled].map(([id, { spec }]) => `${id} ${spec.value}`)
   assert.deepEqual(jobs.map(({ id, value }) => `${id} ${value}`).sort(), expected.sort())
 }
 
@@ -70,6 +73,6 @@ async function assertDeadLetters(history: History): Promise<void> {
     if (isThrown) assert.match(error.stack ?? '', /worker-steps\.ts/)
     return `${JSON.parse(value.toString())} ${group} ${isThrown ? error.message : null}`
   })
-  const expected = history.model.dead.map(({ spec, group, message }) => `${spec.value} ${group} ${message}`)
+  const expected = history.model.deadLetters.map(({ spec, group, message }) => `${spec.value} ${group} ${message}`)
   assert.deepEqual(actual.sort(), expected.sort())
 }

@@ -5,10 +5,10 @@ import { DAY_MS, GROUPS, type History, QUEUE } from './history.ts'
 import { listOf } from './observations.ts'
 import { acknowledgeHeld } from './worker-steps.ts'
 
-/** Dead letters are kept for 30 days, and the final phase of a history takes some of them. */
+/** Limits how far the steps advance the clock, so that no dead letter reaches its retention of 30 days. */
 const DAYS_MAX = 22
 
-/** Nine days are more than the default retention of a topic. */
+/** Advances the clock by one day, or by nine days, which exceeds the default retention of a topic. */
 export function passTime(history: History): void {
   const days = history.pick([1, 1, 1, 9])
   if (history.passedDays + days <= DAYS_MAX) passDays(history, days)
@@ -38,7 +38,9 @@ export async function redrive(history: History): Promise<void> {
   history.log.push(`redrive ${letters.map(({ value, group }) => `${value} of ${group}`)}`)
   assert.equal(await dead.retry(letters === all ? {} : { ids: letters.map(({ id }) => id) }), letters.length)
   for (const { value, group } of letters) {
-    model.redrive(model.dead.find((letter) => letter.group === group && letter.spec.value === JSON.parse(`${value}`))!)
+    model.redrive(
+      model.deadLetters.find((letter) => letter.group === group && letter.spec.value === JSON.parse(`${value}`))!,
+    )
   }
 }
 
@@ -61,34 +63,38 @@ export async function removeJob(history: History): Promise<void> {
 
 export async function purge(history: History): Promise<void> {
   const group = history.pick(GROUPS)
-  if (history.held.some(({ entry }) => entry.group === group)) return
+  if (history.heldJobs.some(({ entry }) => entry.group === group)) return
   history.log.push(`purge ${group}`)
   await history.queue(group).purge()
   for (const entry of history.model.entriesOf(group)) history.model.finish(entry)
 }
 
 export async function addPartitions(history: History): Promise<void> {
-  if (history.model.shape.hasPriorities) return
+  if (history.model.config.hasPriorities) return
   history.log.push(`grow to ${++history.partitionCount} partitions`)
   await history.client.admin.addPartitions(QUEUE, history.partitionCount)
 }
 
-/** Jobs in flight are redelivered, and their last attempt may be forgotten. Those for which that decides about a dead letter end first. */
+/**
+ * Restarts the broker. Jobs in flight are redelivered, and their last attempt may be forgotten. Held jobs that are
+ * expired or on their last attempt are acknowledged first, because the model cannot predict whether they would be
+ * dead-lettered.
+ */
 export async function restart(history: History): Promise<void> {
   const { model } = history
-  for (const held of history.held) {
+  for (const held of history.heldJobs) {
     if (model.attemptsLeft(held.entry) <= 0 || model.isExpired(held.entry)) await acknowledgeHeld(history, held)
   }
-  history.log.push(`restart while ${history.held.map(({ job }) => job.value)} are taken`)
+  history.log.push(`restart while ${history.heldJobs.map(({ job }) => job.value)} are taken`)
   await history.broker.restart()
-  for (const { entry } of history.held) {
+  for (const { entry } of history.heldJobs) {
     model.release(entry)
     entry.isAttemptUncertain = true
   }
   await history.dropHeld()
 }
 
-/** Nothing of the deleted queue is left in the new one. */
+/** Deletes the queue and creates it again. The new queue must inherit nothing from the deleted one. */
 export async function recreate(history: History): Promise<void> {
   history.log.push('delete the queue')
   await history.client.admin.deleteTopic(QUEUE)

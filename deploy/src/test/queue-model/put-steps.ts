@@ -9,15 +9,15 @@ const SCHEDULE_IDS = ['daily', 'cron'] as const
 
 export async function put(history: History): Promise<void> {
   const { model } = history
-  // The id of a schedule must leave that schedule alone.
-  const ids = ['a', 'b', ...SCHEDULE_IDS.filter((id) => model.later.has(id) && !model.isRecent(id))]
+  // Schedule ids are included, because putting a job with the id of a schedule must not affect that schedule.
+  const ids = ['a', 'b', ...SCHEDULE_IDS.filter((id) => model.scheduled.has(id) && !model.isRecent(id))]
   const spec = drawJob(history, history.chance(0.3) ? history.pick(ids) : null)
   history.log.push(`put ${JSON.stringify(spec)}`)
   await history.queue().put(spec.value, optionsOf(spec))
   model.put(spec)
 }
 
-/** Concurrent calls keep the order in which they were made. */
+/** Puts several jobs concurrently. They must be enqueued in the order of the calls. */
 export async function putConcurrently(history: History): Promise<void> {
   const specs = Array.from({ length: history.random.integer(2, 6) }, () => {
     const spec = drawJob(history, null)
@@ -42,12 +42,15 @@ export async function putDelayed(history: History): Promise<void> {
   for (const [index, spec] of specs.entries()) history.model.delay(ids[index]!, spec, days)
 }
 
-/** As a service does at each of its starts. Runs have no key, so their order among other jobs is free. */
+/**
+ * Declares a schedule, possibly again, as a service does whenever it starts. The schedule's runs have no key, so their
+ * order relative to other jobs is unconstrained.
+ */
 export async function declareSchedule(history: History): Promise<void> {
   const { model } = history
   const id = history.pick(SCHEDULE_IDS)
-  if (!model.later.has(id) && model.isRecent(id)) return
-  const spec = model.later.get(id)?.spec ?? { ...drawJob(history, id), key: null, hasTtl: false }
+  if (!model.scheduled.has(id) && model.isRecent(id)) return
+  const spec = model.scheduled.get(id)?.spec ?? { ...drawJob(history, id), key: null, hasTtl: false }
   history.log.push(`schedule ${JSON.stringify(spec)}`)
   const times = id === 'daily' ? { everyMs: DAY_MS } : { cron: `0 ${CRON_HOUR} * * *` }
   await history.queue().put(spec.value, { ...optionsOf(spec), ...times })
@@ -58,10 +61,10 @@ export async function declareSchedule(history: History): Promise<void> {
 const CRON_HOUR = (new Date().getUTCHours() + 12) % 24
 
 export async function cancel(history: History): Promise<void> {
-  const id = history.pick([...history.model.later.keys(), 'unknown'])
+  const id = history.pick([...history.model.scheduled.keys(), 'unknown'])
   history.log.push(`cancel ${id}`)
   const queue = history.queue()
-  assert.equal(await (history.chance(0.5) ? queue.cancel(id) : queue.removeJob(id)), history.model.later.delete(id))
+  assert.equal(await (history.chance(0.5) ? queue.cancel(id) : queue.removeJob(id)), history.model.scheduled.delete(id))
 }
 
 function drawJob(history: History, putId: string | null): JobSpec {
@@ -70,7 +73,7 @@ function drawJob(history: History, putId: string | null): JobSpec {
     key: history.pick(KEYS),
     region: history.pick(['north', 'south']),
     putId,
-    priority: history.model.shape.hasPriorities ? history.pick(['high', 'normal', 'low']) : 'normal',
+    priority: history.model.config.hasPriorities ? history.pick(['high', 'normal', 'low']) : 'normal',
     attemptsMax: history.chance(0.25) ? history.pick([1, 2, 4]) : null,
     hasTtl: history.chance(0.2),
     hasBackoff: history.chance(0.3),

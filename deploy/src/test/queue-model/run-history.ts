@@ -1,6 +1,6 @@
 /**
- * Runs random operations through the public client against a real broker, and compares every delivery and listing with an in-memory model.
- * The seed fixes the draws, though not the broker's timing.
+ * Runs random operations through the public client against a real broker, and compares every delivery and listing with
+ * an in-memory model. The seed determines the random choices, though not the broker's timing.
  */
 import assert from 'node:assert/strict'
 import { messageOf } from '@stratalog/proto'
@@ -59,9 +59,9 @@ export async function runQueueHistory(seed: number): Promise<void> {
   }
 }
 
-/** Every job that is left is delivered. */
+/** Processes all remaining jobs, and asserts that every one of them is delivered. */
 async function drain(history: History): Promise<void> {
-  for (const held of history.held) await acknowledgeHeld(history, held)
+  for (const held of history.heldJobs) await acknowledgeHeld(history, held)
   for (const group of history.model.paused) await history.queue(group).resume()
   history.model.paused.clear()
   await assertAgreement(history)

@@ -12,22 +12,22 @@ const OUTCOMES = ['done', 'done', 'done', 'fail', 'retry now', 'retry now', 'ret
 
 export async function take(history: History): Promise<void> {
   const group = history.pick(GROUPS)
-  await endTrials(history, group)
+  await acknowledgeSuspects(history, group)
   const isExpected = history.model.deliverable(group).length > 0
   const worker = history.worker(group)
   const job = await worker.take({ waitMs: isExpected ? DEADLINE_MS : 0 })
   history.log.push(`${group} takes ${job?.value ?? 'nothing'}`)
   if (job === null) await worker.close()
-  else history.held.push({ worker, job, entry: receive(history, group, job) })
+  else history.heldJobs.push({ worker, job, entry: receive(history, group, job) })
   assert.equal(job !== null, isExpected, 'a job is delivered if the model has one')
 }
 
 export async function acknowledge(history: History): Promise<void> {
-  if (history.held.length > 0) await acknowledgeHeld(history, history.pick(history.held))
+  if (history.heldJobs.length > 0) await acknowledgeHeld(history, history.pick(history.heldJobs))
 }
 
 export async function acknowledgeHeld(history: History, held: HeldJob): Promise<void> {
-  history.held = history.held.filter((each) => each !== held)
+  history.heldJobs = history.heldJobs.filter((each) => each !== held)
   await using worker = held.worker
   if (history.chance(0.2)) {
     await held.job.progress({ percent: 50 })
@@ -35,7 +35,7 @@ export async function acknowledgeHeld(history: History, held: HeldJob): Promise<
       percent: 50,
     })
   }
-  const error = decide(history, held.entry)
+  const error = drawOutcome(history, held.entry)
   if (error === null) await held.job.done()
   else if (error.decision === 'fail') await held.job.fail(error)
   else await held.job.retry({ error, ...(error.decision !== 'retry' && { delayMs: error.decision.retryAfterMs }) })
@@ -47,7 +47,7 @@ export async function acknowledgeHeld(history: History, held: HeldJob): Promise<
  */
 export async function work(history: History, group: string = history.pick(GROUPS), mayFail = true): Promise<void> {
   const { model } = history
-  await endTrials(history, group)
+  await acknowledgeSuspects(history, group)
   if (model.deliverable(group).length === 0) return
   const concurrency = history.pick([1, 1, 3])
   history.log.push(`${group} runs with concurrency ${concurrency}`)
@@ -59,7 +59,7 @@ export async function work(history: History, group: string = history.pick(GROUPS
     const entry = receive(history, group, job)
     runningCount++
     await nextTurn()
-    const error = decide(history, entry, mayFail)
+    const error = drawOutcome(history, entry, mayFail)
     if (--runningCount === 0 && model.deliverable(group).length === 0) resolve()
     if (error !== null) throw error
   }
@@ -75,11 +75,11 @@ export async function work(history: History, group: string = history.pick(GROUPS
   })
 }
 
-/** A worker's process dies while it holds one job or several. Only a job that was alone can be to blame. */
+/** Simulates a worker that crashes while it holds jobs. A single job is blamed for it; several become suspects. */
 export async function crash(history: History): Promise<void> {
   const { model } = history
   const group = history.pick(GROUPS)
-  await endTrials(history, group)
+  await acknowledgeSuspects(history, group)
   if (model.deliverable(group).length === 0) return
   const client = history.connect()
   const taking = history.worker(group, client).take({ count: 3, waitMs: DEADLINE_MS })
@@ -88,29 +88,29 @@ export async function crash(history: History): Promise<void> {
   assert.ok(jobs.length > 0, 'a job is delivered if the model has one')
   for (const entry of jobs.map((job) => receive(history, group, job))) {
     if (jobs.length === 1) model.retry(entry, null, 0)
-    else model.suspect(entry)
+    else model.markSuspect(entry)
   }
 }
 
-/** An HTTP long poll whose client disconnects receives nothing, so it uses no attempt of a later job. */
+/** Starts an HTTP long poll and disconnects. The abandoned poll must not receive a later job and use up an attempt. */
 export async function abandonPoll(history: History): Promise<void> {
   const group = history.pick(GROUPS)
   if (history.model.deliverable(group).length > 0) return
   history.log.push(`${group} abandons a long poll`)
-  const waiting = (count: number): Promise<void> =>
+  const untilWaitingWorkers = (count: number): Promise<void> =>
     eventually(async () => assert.equal((await history.queue(group).stats()).waitingWorkers, count))
-  await waiting(0)
+  await untilWaitingWorkers(0)
   const abort = new AbortController()
   const url = `http://${history.broker.bootstrap}/v1/queues/${QUEUE}/take?group=${group}&waitMs=60000`
   const poll = assert.rejects(fetch(url, { method: 'POST', signal: abort.signal }), { name: 'AbortError' })
-  await waiting(1).finally(() => abort.abort())
+  await untilWaitingWorkers(1).finally(() => abort.abort())
   await poll
-  await waiting(0)
+  await untilWaitingWorkers(0)
 }
 
-/** A suspect in flight may hold back the other suspects of its group. */
-async function endTrials(history: History, group: string): Promise<void> {
-  for (const held of history.held) {
+/** Acknowledges the group's held suspect jobs, because a suspect in flight may hold back the group's other suspects. */
+async function acknowledgeSuspects(history: History, group: string): Promise<void> {
+  for (const held of history.heldJobs) {
     if (held.entry.group === group && held.entry.isSuspect) await acknowledgeHeld(history, held)
   }
 }
@@ -125,7 +125,7 @@ class PlannedFailure extends Error {
 }
 
 /** Draws the outcome of an attempt, and applies it to the model. Null = success. */
-function decide(history: History, entry: Entry, mayFail = true): PlannedFailure | null {
+function drawOutcome(history: History, entry: Entry, mayFail = true): PlannedFailure | null {
   const { model } = history
   const { value, hasBackoff } = entry.spec
   const outcome = mayFail ? history.pick(OUTCOMES) : 'done'
@@ -134,7 +134,7 @@ function decide(history: History, entry: Entry, mayFail = true): PlannedFailure 
     model.finish(entry)
     return null
   }
-  // Which reason an expired job's dead letter gives is not specified.
+  // An expired job is failed explicitly, because after a retry the reason in its dead letter would be unspecified.
   if (outcome === 'fail' || model.isExpired(entry)) {
     model.fail(entry, `failure of ${value}`)
     return new PlannedFailure(value, 'fail')
@@ -148,7 +148,7 @@ function receive({ model }: History, group: string, job: Job<string>): Entry {
   const entry = model.deliver(group, job.value, job.attempt)
   const { key, putId, priority } = entry.spec
   assert.deepEqual({ key: job.key, putId: job.putId }, { key, putId })
-  if (model.shape.hasPriorities && (key === null || !model.shape.isByKey)) {
+  if (model.config.hasPriorities && (key === null || !model.config.isByKey)) {
     assert.equal(Number.parseInt(job.id, 10), PRIORITY_PARTITIONS[priority], `${job.value} has priority ${priority}`)
   }
   return entry

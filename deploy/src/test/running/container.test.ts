@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
 import { readYaml } from './read-yaml.ts'
-import { readRecipe } from './recipe.ts'
-import { BASE_ENVIRONMENT, Sandbox, sandboxObstacle } from './sandbox.ts'
+import { readDockerfile } from './recipe.ts'
+import { BASE_ENVIRONMENT, Sandbox, sandboxSkipReason } from './sandbox.ts'
 
 const FOLDER = new URL('../../../container/', import.meta.url)
 const START_MS = 120_000
@@ -17,7 +17,7 @@ interface Service {
   readonly read_only: boolean
 }
 
-const recipe = readRecipe(new URL('Dockerfile', FOLDER), BASE_ENVIRONMENT)
+const recipe = readDockerfile(new URL('Dockerfile', FOLDER), BASE_ENVIRONMENT)
 
 test('the recipe takes its base image as an argument, and its last stage runs as another user than root', () => {
   const stages = recipe.instructions.filter(([name]) => name === 'FROM')
@@ -27,7 +27,7 @@ test('the recipe takes its base image as an argument, and its last stage runs as
 })
 
 test('the broker of the recipe serves from a read-only file system, is healthy, and stops in time', async (t) => {
-  const obstacle = sandboxObstacle()
+  const obstacle = sandboxSkipReason()
   if (obstacle !== null) return t.skip(obstacle)
   const { user, volume, environment, command, healthCheck, stopSignal } = recipe
   using container = new Sandbox({ user, volume, environment, command })

@@ -13,8 +13,8 @@ import { missingTool, testRandom } from '@stratalog/test-support'
 import { runCommand } from '../run-command.ts'
 import { type EnvironmentVariable, environmentOf, KUBERNETES, mergedVariables, readStatefulSet } from './pods.ts'
 import { readYaml } from './read-yaml.ts'
-import { readRecipe } from './recipe.ts'
-import { BASE_ENVIRONMENT, Sandbox, sandboxObstacle } from './sandbox.ts'
+import { readDockerfile } from './recipe.ts'
+import { BASE_ENVIRONMENT, Sandbox, sandboxSkipReason } from './sandbox.ts'
 
 const random = testRandom('kubernetes')
 
@@ -23,7 +23,7 @@ const START_MS = 180_000
 const SHUTDOWN_GRACE_MS = 10_000
 const NAMESPACE = 'default'
 
-const recipe = readRecipe(new URL('../container/Dockerfile', KUBERNETES), BASE_ENVIRONMENT)
+const recipe = readDockerfile(new URL('../container/Dockerfile', KUBERNETES), BASE_ENVIRONMENT)
 const brokers = readStatefulSet('brokers/statefulset.yaml')
 const secured = readStatefulSet('secured/security.yaml')
 const [container] = brokers.spec.template.spec.containers
@@ -143,7 +143,7 @@ async function untilReady(pods: readonly Pod[], isSecured = false): Promise<void
 }
 
 test('three pods form a cluster, and a fourth joins it', async (t) => {
-  const obstacle = sandboxObstacle()
+  const obstacle = sandboxSkipReason()
   if (obstacle !== null) return t.skip(obstacle)
   const addresses = addressesOf(4)
   const pods = [0, 1, 2].map((index) => startPod(index, addresses, container.env, {}))
@@ -188,7 +188,7 @@ async function mountedFiles(dir: string, index: number): Promise<Record<string, 
 }
 
 test('secured pods mount only their own key, require authentication, and accept a fourth pod', async (t) => {
-  const obstacle = sandboxObstacle()
+  const obstacle = sandboxSkipReason()
   if (obstacle !== null) return t.skip(obstacle)
   const variables = mergedVariables(container.env, secured.spec.template.spec.containers[0].env)
   const work = mkdtempSync(join(tmpdir(), 'stratalog-security-'))

@@ -55,7 +55,7 @@ export function mergedVariables(
   return [...patch, ...base.filter(({ name }) => patch.every((other) => other.name !== name))]
 }
 
-/** `$(NAME)` is expanded if the variable is defined earlier in the list, and is otherwise left as it is. */
+/** Computes a pod's environment. `$(NAME)` is expanded only if that variable is defined earlier in the list. */
 export function environmentOf(
   variables: readonly EnvironmentVariable[],
   pod: { readonly name: string; readonly index: number; readonly namespace: string; readonly node: string },

@@ -1,7 +1,7 @@
 /** Reads a Dockerfile as far as the tests need it: the instructions of its last stage, with variables replaced. */
 import { readFileSync } from 'node:fs'
 
-export interface Recipe {
+export interface Dockerfile {
   readonly environment: Readonly<Record<string, string>>
   /** `uid:gid`. */
   readonly user: string
@@ -15,7 +15,7 @@ export interface Recipe {
 }
 
 /** @param base environment of the base image. */
-export function readRecipe(path: string | URL, base: Readonly<Record<string, string>>): Recipe {
+export function readDockerfile(path: string | URL, base: Readonly<Record<string, string>>): Dockerfile {
   const text = readFileSync(path, 'utf8')
     .replaceAll(/^\s*#.*\n/gm, '')
     .replaceAll(/\\\n\s*/g, '')
@@ -26,7 +26,7 @@ export function readRecipe(path: string | URL, base: Readonly<Record<string, str
       const [name = ''] = line.split(' ', 1)
       return [name, line.slice(name.length).trim()]
     })
-  const last = new Map(instructions.slice(instructions.findLastIndex(([name]) => name === 'FROM')))
+  const lastStage = new Map(instructions.slice(instructions.findLastIndex(([name]) => name === 'FROM')))
   const environment: Record<string, string> = { ...base }
   for (const [name, value] of instructions.slice(instructions.findLastIndex(([name]) => name === 'FROM'))) {
     if (name !== 'ENV') continue
@@ -40,11 +40,11 @@ export function readRecipe(path: string | URL, base: Readonly<Record<string, str
   const list = (value: string | undefined): string[] => JSON.parse(value?.replace(/^.*CMD /, '') ?? '[]') as string[]
   return {
     environment,
-    user: last.get('USER') ?? '',
-    volume: last.get('VOLUME') ?? '',
-    stopSignal: last.get('STOPSIGNAL') ?? '',
-    command: [...list(last.get('ENTRYPOINT')), ...list(last.get('CMD'))],
-    healthCheck: list(last.get('HEALTHCHECK')),
+    user: lastStage.get('USER') ?? '',
+    volume: lastStage.get('VOLUME') ?? '',
+    stopSignal: lastStage.get('STOPSIGNAL') ?? '',
+    command: [...list(lastStage.get('ENTRYPOINT')), ...list(lastStage.get('CMD'))],
+    healthCheck: list(lastStage.get('HEALTHCHECK')),
     instructions,
   }
 }

@@ -15,15 +15,15 @@ import { completes, missingTool } from '@stratalog/test-support'
 
 const CHECKOUT = fileURLToPath(new URL('../../../..', import.meta.url))
 /** Host directories that stand in for the base image. */
-const BASE_FOLDERS = ['bin', 'lib', 'lib64', 'sbin', 'usr'] as const
+const BASE_DIRECTORIES = ['bin', 'lib', 'lib64', 'sbin', 'usr'] as const
 /** Where the base image has Node. */
-const NODE_FOLDER = '/base'
+const NODE_DIRECTORY = '/base'
 
 /** The environment of the base image. */
-export const BASE_ENVIRONMENT: Readonly<Record<string, string>> = { PATH: `${NODE_FOLDER}:/usr/bin:/bin` }
+export const BASE_ENVIRONMENT: Readonly<Record<string, string>> = { PATH: `${NODE_DIRECTORY}:/usr/bin:/bin` }
 
 /** Returns the reason why no sandbox can run here, or null. */
-export function sandboxObstacle(): string | null {
+export function sandboxSkipReason(): string | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs Linux and root'
   if (spawnSync('ip', ['-V']).error !== undefined) return missingTool('ip')
   const flags = ['--mount', '--pid', '--net', '--fork', 'ip', 'link', 'set', 'lo', 'up']
@@ -37,7 +37,7 @@ export interface SandboxOptions {
   readonly volume: string
   readonly environment: Readonly<Record<string, string>>
   readonly command: readonly string[]
-  /** Contents by path, for the user to read only. */
+  /** Files to create in the sandbox, as contents by path. They are read-only for the user. */
   readonly files?: Readonly<Record<string, string | Uint8Array>>
   /** Whether it shares the network of the host. */
   readonly hasHostNetwork?: boolean
@@ -56,13 +56,13 @@ export class Sandbox implements Disposable {
     const root = join(this.folder, 'root')
     const data = join(this.folder, 'volume')
     const bin = join(root, 'opt/stratalog/node_modules/.bin')
-    for (const each of [...BASE_FOLDERS, 'dev', 'proc', 'tmp', NODE_FOLDER, volume]) {
+    for (const each of [...BASE_DIRECTORIES, 'dev', 'proc', 'tmp', NODE_DIRECTORY, volume]) {
       mkdirSync(join(root, each), { recursive: true })
     }
     mkdirSync(bin, { recursive: true })
     mkdirSync(join(dirname(bin), 'stratalog'))
     symlinkSync('../stratalog/deploy/bin/stratalog.mjs', join(bin, 'stratalog'))
-    writeFileSync(join(root, NODE_FOLDER, 'node'), '')
+    writeFileSync(join(root, NODE_DIRECTORY, 'node'), '')
     mkdirSync(data)
     const [uid = 0, gid = 0] = user.split(':').map(Number)
     chownSync(data, uid, gid)
@@ -76,16 +76,16 @@ export class Sandbox implements Disposable {
       'set -e',
       ...(hasHostNetwork ? [] : ['ip link set lo up']),
       `mount --bind ${root} ${root}`,
-      ...BASE_FOLDERS.map((each) => `mount --rbind /${each} ${root}/${each}`),
+      ...BASE_DIRECTORIES.map((each) => `mount --rbind /${each} ${root}/${each}`),
       `mount --bind ${CHECKOUT} ${root}/opt/stratalog/node_modules/stratalog`,
-      `mount --bind ${process.execPath} ${root}${NODE_FOLDER}/node`,
+      `mount --bind ${process.execPath} ${root}${NODE_DIRECTORY}/node`,
       `mount --rbind /dev ${root}/dev`,
       `mount -t proc proc ${root}/proc`,
       `mount --bind ${data} ${root}${volume}`,
       `mount -o remount,bind,ro ${root}`,
-      ...BASE_FOLDERS.map((each) => `mount -o remount,bind,ro ${root}/${each}`),
+      ...BASE_DIRECTORIES.map((each) => `mount -o remount,bind,ro ${root}/${each}`),
       `mount -o remount,bind,ro ${root}/opt/stratalog/node_modules/stratalog`,
-      `exec ${this.#inside(root, command)}`,
+      `exec ${this.#chrootCommand(root, command)}`,
     ].join('\n')
     const network = hasHostNetwork ? [] : ['--net']
     const flags = ['--mount', '--pid', ...network, '--fork', '--kill-child', 'sh', '-c', script]
@@ -101,13 +101,13 @@ export class Sandbox implements Disposable {
   run(command: readonly string[]): { readonly status: number | null; readonly text: string } {
     const { environment, hasHostNetwork = false } = this.#options
     const network = hasHostNetwork ? [] : ['--net']
-    const inside = this.#inside(join(this.folder, 'root'), command)
+    const inside = this.#chrootCommand(join(this.folder, 'root'), command)
     const args = ['--target', String(this.#firstPid()), '--mount', '--pid', ...network, 'sh', '-c', inside]
     const { status, stdout, stderr } = spawnSync('nsenter', args, { env: environment, encoding: 'utf8' })
     return { status, text: stdout + stderr }
   }
 
-  /** Sends a signal to the first process. Resolves with its exit status and how long it took. */
+  /** Sends a signal to the first process. Resolves with its exit status. */
   async stop(signal: string): Promise<number | null> {
     const ended = once(this.process, 'exit')
     process.kill(this.#firstPid(), signal as NodeJS.Signals)
@@ -116,12 +116,12 @@ export class Sandbox implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    // It would outlive `unshare`, as it has changed its user.
+    // Kill the sandbox's first process directly. It has changed its user, so it would outlive `unshare`.
     if (this.process.exitCode === null) process.kill(this.#firstPid(), 'SIGKILL')
     rmSync(this.folder, { recursive: true, force: true })
   }
 
-  #inside(root: string, command: readonly string[]): string {
+  #chrootCommand(root: string, command: readonly string[]): string {
     const [uid, gid] = this.#options.user.split(':')
     const user = `setpriv --reuid ${uid} --regid ${gid} --clear-groups --no-new-privs --bounding-set=-all --inh-caps=-all`
     const words = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')

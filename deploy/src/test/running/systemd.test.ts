@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { missingTool } from '@stratalog/test-support'
-import { readRecipe } from './recipe.ts'
+import { readDockerfile } from './recipe.ts'
 
 const FOLDER = new URL('../../../systemd/', import.meta.url)
 const COMMAND = fileURLToPath(new URL('../../../bin/stratalog.mjs', import.meta.url))
@@ -38,7 +38,7 @@ test('the unit is valid, and gives the broker few privileges', (t) => {
 
 test('the unit starts what the container recipe starts', () => {
   const unit = readFileSync(new URL('stratalog.service', FOLDER), 'utf8')
-  const recipe = readRecipe(new URL('../container/Dockerfile', FOLDER), {})
+  const recipe = readDockerfile(new URL('../container/Dockerfile', FOLDER), {})
   const [, program = ''] = /^ExecStart=(\S+) broker /m.exec(unit) ?? []
   assert.equal(program, `${recipe.environment['PATH']?.split(':')[0]}/${recipe.command[0]}`)
 })

@@ -128,7 +128,7 @@ export class AdminClient {
     return topics.sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Describes topics, in the order of `names`. Errors: that of the first topic that cannot be described. */
+  /** Describes topics, in the order of `names`. Rejects with the error of the first topic that cannot be described. */
   async describeTopics(names: readonly string[], options: CallOptions = {}): Promise<TopicMetadata[]> {
     checkOptions('describeTopics', { names }, { names: 'list' })
     if (names.length === 0) return []
@@ -325,11 +325,11 @@ export class AdminClient {
    */
   async drainBroker(
     brokerId: number,
-    how: DrainOptions = {},
+    change: DrainOptions = {},
     options: CallOptions = {},
   ): Promise<BrokerDescription | null> {
-    checkRequest('drainBroker', how)
-    const { undo = false, validateOnly = false, force = false } = how
+    checkRequest('drainBroker', change)
+    const { undo = false, validateOnly = false, force = false } = change
     const request = { brokerId, undo, validateOnly, force }
     const { broker } = await sendChange(this.#client, AdminService.drainBroker, request, options)
     return broker ? toBroker(broker) : null
@@ -340,20 +340,20 @@ export class AdminClient {
    */
   async decommissionBroker(
     brokerId: number,
-    how: DecommissionOptions = {},
+    change: DecommissionOptions = {},
     options: CallOptions = {},
   ): Promise<BrokerDescription | null> {
-    checkRequest('decommissionBroker', how)
-    const { cancel = false, validateOnly = false } = how
+    checkRequest('decommissionBroker', change)
+    const { cancel = false, validateOnly = false } = change
     const request = { brokerId, cancel, validateOnly }
     const { broker } = await sendChangeOnce(this.#client, AdminService.decommissionBroker, request, options)
     return broker ? toBroker(broker) : null
   }
 
   /** Raises the feature level permanently; see UpgradeCluster in admin.proto. Errors: FEATURE_UPDATE_FAILED. */
-  async upgradeCluster(how: UpgradeOptions = {}, options: CallOptions = {}): Promise<FeatureLevelChange> {
-    checkRequest('upgradeCluster', how)
-    const { featureLevel = 0, validateOnly = false } = how
+  async upgradeCluster(change: UpgradeOptions = {}, options: CallOptions = {}): Promise<FeatureLevelChange> {
+    checkRequest('upgradeCluster', change)
+    const { featureLevel = 0, validateOnly = false } = change
     const response = await sendChange(
       this.#client,
       AdminService.upgradeCluster,

@@ -3,7 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { ConfigValues } from './admin-types.ts'
 
 /**
- * Errors: INVALID_CONFIG for a value that has no exact string form.
+ * Converts each value to a string. Errors: INVALID_CONFIG for a value that has no exact string form.
  * @param option the option's name, for errors.
  */
 export function configTexts(option: string, values: ConfigValues): Record<string, string> {

@@ -207,7 +207,7 @@ const ROLES: ReadonlyMap<stratalog.v1.ReplicaRole, ReplicaDescription['role']> =
   [ReplicaRole.REPLICA_ROLE_LEARNER, 'learner'],
 ])
 
-/** A durability that this version does not know counts as the weakest. */
+/** Converts a durability code to its name. A code that this version does not know is reported as `memory`. */
 export function durabilityName(value: stratalog.v1.Durability | null | undefined): Durability {
   if (value === stratalog.v1.Durability.DURABILITY_FSYNCED) return 'fsynced'
   if (value === stratalog.v1.Durability.DURABILITY_REPLICATED) return 'replicated'

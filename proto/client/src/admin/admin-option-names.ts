@@ -3,6 +3,7 @@ import { checkOptions, type OptionNames } from '@stratalog/proto'
 import type * as groups from '../group-types.ts'
 import type * as admin from './admin-types.ts'
 
+/** The type of each request, keyed by the name that error messages use for it. */
 interface Requests {
   readonly createTopic: admin.NewTopic
   readonly alterTopicConfig: admin.TopicConfigChange
@@ -26,7 +27,7 @@ interface Requests {
   readonly 'a selection of partitions': groups.TopicPartitionsSelection
 }
 
-const NAMES: { readonly [RequestName in keyof Requests]: OptionNames<Requests[RequestName]> } = {
+const FIELD_NAMES: { readonly [RequestName in keyof Requests]: OptionNames<Requests[RequestName]> } = {
   createTopic: { name: true, partitionCount: true, replicationFactor: true, configs: true, validateOnly: true },
   alterTopicConfig: { set: true, unset: 'list', validateOnly: true },
   alterBrokerConfig: { set: true, unset: 'list', validateOnly: true },
@@ -60,15 +61,15 @@ const NAMES: { readonly [RequestName in keyof Requests]: OptionNames<Requests[Re
 
 export function checkRequest<RequestName extends keyof Requests>(
   requestName: RequestName,
-  given: Requests[RequestName] & object,
+  request: Requests[RequestName] & object,
 ): void {
-  checkOptions(requestName, given, NAMES[requestName])
+  checkOptions(requestName, request, FIELD_NAMES[requestName])
 }
 
 /** Like {@link checkRequest}, for each request of a list. */
 export function checkRequests<RequestName extends keyof Requests>(
   requestName: RequestName,
-  given: readonly (Requests[RequestName] & object)[],
+  requests: readonly (Requests[RequestName] & object)[],
 ): void {
-  for (const one of given) checkOptions(requestName, one, NAMES[requestName])
+  for (const request of requests) checkOptions(requestName, request, FIELD_NAMES[requestName])
 }

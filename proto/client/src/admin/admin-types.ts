@@ -110,7 +110,7 @@ export interface SplitQuery extends TopicPartition {
 export interface PartitionSplit {
   readonly startOffset: number
   readonly endOffset: number
-  /** Approximate size of the segment files in between. */
+  /** Approximate size of this range in the segment files. */
   readonly bytes: number
   /** Leader epoch of the batch that holds `startOffset`. */
   readonly leaderEpoch: number
@@ -142,7 +142,7 @@ export interface BrokerDescription {
   /** Failure domain; empty when none is set. */
   readonly rack: string
   readonly state: 'running' | 'draining' | 'decommissioning' | 'unreachable' | 'unknown'
-  /** In maintenance: leads no partition and gets no new replicas. */
+  /** Whether the broker is in maintenance, so that it leads no partition and gets no new replicas. */
   readonly drained: boolean
   /** The broker's replicas are being moved away, after which it leaves the cluster. */
   readonly decommissioning: boolean
@@ -174,6 +174,7 @@ export interface PartitionCounts {
   readonly leaderless: number
   /** Partitions with fewer live, caught-up replicas than they should have. */
   readonly underReplicated: number
+  /** Partitions whose replicas are being reassigned. */
   readonly moving: number
   /** The largest number of partitions that the failure of one more broker would leave without a majority. */
   readonly fragile: number
@@ -287,12 +288,14 @@ export interface PartitionPlacement {
 }
 
 export interface DrainOptions extends ChangeRequest {
+  /** Ends maintenance instead of starting it. */
   readonly undo?: boolean | undefined
   /** Proceeds even if a partition loses its quorum. */
   readonly force?: boolean | undefined
 }
 
 export interface DecommissionOptions extends ChangeRequest {
+  /** Cancels the decommissioning instead of starting it. */
   readonly cancel?: boolean | undefined
 }
 

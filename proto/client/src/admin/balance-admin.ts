@@ -73,9 +73,9 @@ export class BalanceAdmin {
     this.#client = client
   }
 
-  async describe(how: BalanceOptions = {}, options: CallOptions = {}): Promise<BalanceDescription> {
-    checkOptions('describe', how, OPTION_NAMES)
-    const { withPlan = false } = how
+  async describe(balanceOptions: BalanceOptions = {}, options: CallOptions = {}): Promise<BalanceDescription> {
+    checkOptions('describe', balanceOptions, OPTION_NAMES)
+    const { withPlan = false } = balanceOptions
     const response = await this.#client.call(AdminService.describeBalance, { withPlan }, options)
     const { state, obstacle, brokers, movingCount, steps, stepCount, bytes } = response
     return {

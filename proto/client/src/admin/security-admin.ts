@@ -57,15 +57,15 @@ export class SecurityAdmin {
   async setPassword(
     user: string,
     password: string,
-    how: PasswordOptions = {},
+    passwordOptions: PasswordOptions = {},
     options: CallOptions = {},
   ): Promise<void> {
-    checkOptions('setPassword', how, PASSWORD_NAMES)
-    const iterations = checkedInteger('iterations', how.iterations, ITERATIONS)
+    checkOptions('setPassword', passwordOptions, PASSWORD_NAMES)
+    const iterations = checkedInteger('iterations', passwordOptions.iterations, ITERATIONS)
     if (checkedText('password', password) === '') {
       throw invalidOption('password', 'empty', 'a string of at least one character')
     }
-    const verifiers = (how.mechanisms ?? MECHANISMS).map(async (given) => {
+    const verifiers = (passwordOptions.mechanisms ?? MECHANISMS).map(async (given) => {
       const mechanism = checkedChoice('mechanisms', given, MECHANISMS, given)
       return { ...(await newScramVerifier(mechanism, password, iterations)), mechanism: SCRAM_MECHANISMS[mechanism] }
     })
@@ -73,7 +73,7 @@ export class SecurityAdmin {
     await sendChange(this.#client, AdminService.setPassword, request, options)
   }
 
-  /** Errors: RESOURCE_NOT_FOUND. */
+  /** Removes a user's credentials. Errors: RESOURCE_NOT_FOUND. */
   async removeUser(user: string, options: CallOptions = {}): Promise<void> {
     await sendChange(this.#client, AdminService.removeUser, { user: checkedText('user', user) }, options)
   }
@@ -132,7 +132,7 @@ export class SecurityAdmin {
   }
 }
 
-/** Omitted fields are not sent. */
+/** Converts an ACL or a filter to its message. Omitted fields are not sent. */
 function aclMessage(acl: AclFilter) {
   const { resourceType, pattern, name, principal, host, operation, permission } = acl
   return {
@@ -146,7 +146,7 @@ function aclMessage(acl: AclFilter) {
   }
 }
 
-/** Returns 0 for an omitted value. Errors: INVALID_CONFIG. */
+/** Returns the protocol code for a name, or 0 if the name is omitted. Errors: INVALID_CONFIG for an unknown name. */
 function codeOf<Name extends string>(
   field: string,
   codes: { readonly [Each in Name]: number },

@@ -14,7 +14,7 @@ import type { CallOptions } from './admin-types.ts'
 const { TransactionState: State } = stratalog.v1
 
 export interface TransactionDescription extends TransactionId {
-  /** `committing`: it is committed, but some partitions or groups have not applied that yet. */
+  /** `committing` means that the transaction is committed, but some partitions or groups have yet to apply it. */
   readonly state: 'open' | 'committing'
   /** Time since the transaction began or, in the state `committing`, since it was committed. */
   readonly ageMs: number

@@ -48,7 +48,7 @@ export function callAnyBroker<T>(
     let hasBegun = false
     let isDone = false
     let failure: CallFailure | null = null
-    const notReached = new Map<BrokerAddress, StratalogError>()
+    const unreachableBrokers = new Map<BrokerAddress, StratalogError>()
     let timer: NodeJS.Timeout | undefined
     const finish = (outcome: CallOutcome<T>, broker?: BrokerAddress): void => {
       isDone = true
@@ -83,7 +83,7 @@ export function callAnyBroker<T>(
       // CANCELLED without an aborted signal means that `mayBegin` declined the attempt. The call has not failed.
       if (outcome.error.code !== 'CANCELLED' || signal.aborted) {
         failure = outcome
-        if (!outcome.sent) notReached.set(broker, outcome.error)
+        if (!outcome.sent) unreachableBrokers.set(broker, outcome.error)
         if (!mayTryAnother(outcome)) {
           finish(outcome)
           return
@@ -92,8 +92,12 @@ export function callAnyBroker<T>(
       }
       startNext()
       if (runningCount > 0) return
-      const last = failure ?? { error: new StratalogError('BROKER_NOT_AVAILABLE'), sent: false }
-      finish(notReached.size === brokers.length ? allUnreachableFailure(notReached, last) : last)
+      const lastFailure = failure ?? { error: new StratalogError('BROKER_NOT_AVAILABLE'), sent: false }
+      finish(
+        unreachableBrokers.size === brokers.length
+          ? allUnreachableFailure(unreachableBrokers, lastFailure)
+          : lastFailure,
+      )
     }
     startNext()
   })
@@ -103,18 +107,21 @@ export function callAnyBroker<T>(
  * Builds an error that lists every broker with its failure, because any of them may be the one that the user expected
  * to reach.
  */
-function allUnreachableFailure(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: CallFailure): CallFailure {
-  if (errors.size < 2) return last
+function allUnreachableFailure(
+  errors: ReadonlyMap<BrokerAddress, StratalogError>,
+  lastFailure: CallFailure,
+): CallFailure {
+  if (errors.size < 2) return lastFailure
   const reasons = Array.from(errors, ([broker, { cause, message }]) => {
-    const why = cause instanceof Error && cause.message !== '' ? cause.message : message
-    return `${formatAddress(broker)} (${why})`
+    const reason = cause instanceof Error && cause.message !== '' ? cause.message : message
+    return `${formatAddress(broker)} (${reason})`
   })
   const text = `none of ${errors.size} brokers can be reached: ${reasons.join(', ')}`
   // A retry is worthwhile if any of the brokers may merely be down.
   const areAllUntrusted = [...errors.values()].every(({ code }) => code === 'BROKER_NOT_TRUSTED')
   const hint = unreachableHint(Array.from(errors.values(), ({ cause }) => cause))
   const error = areAllUntrusted
-    ? new StratalogError('BROKER_NOT_TRUSTED', text, { cause: last.error, hint: last.error.hint })
-    : new StratalogError('BROKER_NOT_AVAILABLE', text, { cause: last.error, hint })
+    ? new StratalogError('BROKER_NOT_TRUSTED', text, { cause: lastFailure.error, hint: lastFailure.error.hint })
+    : new StratalogError('BROKER_NOT_AVAILABLE', text, { cause: lastFailure.error, hint })
   return { error, sent: false }
 }

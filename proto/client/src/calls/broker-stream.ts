@@ -68,9 +68,9 @@ export class BrokerStream<RequestIn, ResponseOut> {
   #channel: CallChannel | null = null
   /** Messages written before the connection was ready. Bounded as long as callers respect the result of `write`. */
   #pendingMessages: OutgoingMessage<RequestIn>[] = []
-  #stopRenewing: (() => void) | null = null
+  #stopTokenRenewal: (() => void) | null = null
   #unwrittenBytes = 0
-  #full = false
+  #isWriteBufferFull = false
   #halfClosed = false
   #paused = false
   #isEnded = false
@@ -121,13 +121,13 @@ export class BrokerStream<RequestIn, ResponseOut> {
     const outgoing = { message, bytes, listeners }
     if (this.#call === null) this.#pendingMessages.push(outgoing)
     else this.#send(this.#call, outgoing)
-    if (this.#unwrittenBytes >= this.#writeBufferBytesMax) this.#full = true
-    return !this.#full
+    if (this.#unwrittenBytes >= this.#writeBufferBytesMax) this.#isWriteBufferFull = true
+    return !this.#isWriteBufferFull
   }
 
   /** Resolves when the write buffer has space, or when the stream has ended. */
   drained(): Promise<void> {
-    if (!this.#full || this.#isEnded) return Promise.resolve()
+    if (!this.#isWriteBufferFull || this.#isEnded) return Promise.resolve()
     return new Promise((resolve) => this.#drainWaiters.push(resolve))
   }
 
@@ -156,7 +156,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
    */
   close(options: { readonly discardConnection?: boolean } = {}): void {
     const { discardConnection = false } = options
-    this.#end()
+    this.#markEnded()
     this.#call?.cancel()
     this.#onClose()
     if (discardConnection && this.#channel !== null) this.#connection.cut(this.#channel)
@@ -165,7 +165,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   /** Ends the stream immediately with `onEnd(error)`. Used when the client closes. */
   fail(error: StratalogError): void {
     const wasEnded = this.#isEnded
-    this.#end()
+    this.#markEnded()
     this.#call?.cancel()
     if (!wasEnded) this.#handlers.onEnd(error)
   }
@@ -185,19 +185,19 @@ export class BrokerStream<RequestIn, ResponseOut> {
     }
     const call = channel.makeBidiStreamRequest(path, serialize, responseDeserialize, metadata)
     this.#call = call
-    this.#stopRenewing = this.#connection.keepAuthenticated(metadata)
+    this.#stopTokenRenewal = this.#connection.keepAuthenticated(metadata)
     call.on('data', (message: ResponseOut) => {
       if (!this.#isEnded) this.#handlers.onMessage(message)
     })
     call.on('error', (error: ServiceError) =>
-      this.#finish(this.#connection.judge(metadata, fromCallError(error, this.address))),
+      this.#finish(this.#connection.classifyError(metadata, fromCallError(error, this.address))),
     )
     call.on('end', () => setImmediate(() => this.#finish(null)))
     if (this.#paused) call.pause()
-    const early = this.#pendingMessages
+    const pendingMessages = this.#pendingMessages
     this.#pendingMessages = []
     this.#handlers.onOpen?.()
-    for (const outgoing of early) this.#send(call, outgoing)
+    for (const outgoing of pendingMessages) this.#send(call, outgoing)
     if (this.#halfClosed) call.end()
   }
 
@@ -205,8 +205,8 @@ export class BrokerStream<RequestIn, ResponseOut> {
     call.write(outgoing, (error?: Error | null) => {
       this.#unwrittenBytes -= outgoing.bytes
       if (!error && !this.#isEnded) outgoing.listeners.onWritten?.()
-      if (!this.#full || this.#isEnded || this.#unwrittenBytes >= this.#writeBufferBytesMax / 2) return
-      this.#full = false
+      if (!this.#isWriteBufferFull || this.#isEnded || this.#unwrittenBytes >= this.#writeBufferBytesMax / 2) return
+      this.#isWriteBufferFull = false
       this.#wakeWaiters()
       this.#handlers.onDrain?.()
     })
@@ -218,18 +218,18 @@ export class BrokerStream<RequestIn, ResponseOut> {
     for (const wake of waiters) wake()
   }
 
-  #end(): void {
+  #markEnded(): void {
     this.#isEnded = true
     this.#reservation.release()
-    this.#stopRenewing?.()
-    this.#stopRenewing = null
+    this.#stopTokenRenewal?.()
+    this.#stopTokenRenewal = null
     this.#pendingMessages = []
     this.#wakeWaiters()
   }
 
   #finish(error: StratalogError | null): void {
     if (this.#isEnded) return
-    this.#end()
+    this.#markEnded()
     this.#handlers.onEnd(error)
   }
 }

@@ -4,32 +4,32 @@ import { decodeStatusDetails, STATUS_DETAILS_KEY, StratalogError } from '@strata
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 
 export function fromCallError(error: ServiceError, address: BrokerAddress): StratalogError {
-  const packed = detailsOf(error.metadata)
-  const detailed = packed === null ? null : decodeStatusDetails(packed)
-  if (detailed !== null) return detailed
+  const encodedDetails = detailsOf(error.metadata)
+  const brokerError = encodedDetails === null ? null : decodeStatusDetails(encodedDetails)
+  if (brokerError !== null) return brokerError
   const name = formatAddress(address)
-  const what = error.details || error.message
+  const details = error.details || error.message
   switch (error.code) {
     case status.DEADLINE_EXCEEDED:
       return new StratalogError('REQUEST_TIMED_OUT', `broker ${name} did not respond in time`, { cause: error })
     case status.CANCELLED:
     case status.UNAVAILABLE:
     case status.INTERNAL:
-      return new StratalogError('NETWORK_EXCEPTION', `the connection to broker ${name} was lost: ${what}`, {
+      return new StratalogError('NETWORK_EXCEPTION', `the connection to broker ${name} was lost: ${details}`, {
         cause: error,
       })
     case status.RESOURCE_EXHAUSTED:
-      return new StratalogError('MESSAGE_TOO_LARGE', `a message from or to broker ${name} is too large: ${what}`, {
+      return new StratalogError('MESSAGE_TOO_LARGE', `a message from or to broker ${name} is too large: ${details}`, {
         cause: error,
         hint: 'Request or send less at a time. Responses are limited by the client option receiveMessageBytesMax.',
       })
     case status.UNIMPLEMENTED:
-      return new StratalogError('INVALID_REQUEST', `broker ${name} does not offer this call: ${what}`, {
+      return new StratalogError('INVALID_REQUEST', `broker ${name} does not offer this call: ${details}`, {
         cause: error,
         hint: 'The broker is older than this client, or the address is not a Stratalog broker.',
       })
     default:
-      return new StratalogError('UNKNOWN_SERVER_ERROR', `broker ${name}: ${what}`, { cause: error })
+      return new StratalogError('UNKNOWN_SERVER_ERROR', `broker ${name}: ${details}`, { cause: error })
   }
 }
 
@@ -55,8 +55,8 @@ export function unreachableHint(causes: readonly unknown[]): string {
 }
 
 export function unreachable(address: BrokerAddress, cause: unknown): StratalogError {
-  const why = cause instanceof Error ? cause.message || String((cause as NodeJS.ErrnoException).code) : String(cause)
-  return new StratalogError('BROKER_NOT_AVAILABLE', `broker ${formatAddress(address)} cannot be reached: ${why}`, {
+  const reason = cause instanceof Error ? cause.message || String((cause as NodeJS.ErrnoException).code) : String(cause)
+  return new StratalogError('BROKER_NOT_AVAILABLE', `broker ${formatAddress(address)} cannot be reached: ${reason}`, {
     cause,
     hint: unreachableHint([cause]),
   })

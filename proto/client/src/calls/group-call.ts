@@ -57,8 +57,8 @@ export interface CommitCallOptions extends CallOptions {
   readonly transaction?: TransactionId | undefined
 }
 
-/** Shared by all clients of this process. */
-const COMMITS = new GroupCommitCalls()
+/** Batches the offset commits of all clients in this process. */
+const COMMIT_BATCHER = new GroupCommitCalls()
 
 export class GroupCaller {
   readonly #client: RpcCaller
@@ -73,7 +73,7 @@ export class GroupCaller {
   constructor(client: RpcCaller, random: () => number = Math.random) {
     this.#client = client
     this.#random = random
-    const find: FindCoordinator = (groupId, options) => this.#find(groupId, options)
+    const find: FindCoordinator = (groupId, options) => this.#lookUpCoordinator(groupId, options)
     this.#committer = { client, accessKey: accessKeyOf(client.options), find }
   }
 
@@ -89,7 +89,10 @@ export class GroupCaller {
     this.#listedCoordinatorIds = new Map(groups.map(({ groupId, coordinatorId }) => [groupId, coordinatorId]))
   }
 
-  /** Errors: the coordinator's own; the last error when the deadline comes first; CANCELLED, CLIENT_CLOSED. */
+  /**
+   * Calls a unary method on the group's coordinator, with retries.
+   * Errors: any error that the coordinator returns; the last error if the deadline expires; CANCELLED, CLIENT_CLOSED.
+   */
   async call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     groupId: string,
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
@@ -128,13 +131,14 @@ export class GroupCaller {
       } catch (error) {
         if (!isStratalogError(error)) throw error
         const isUncertain = UNCERTAIN_ERRORS.has(error.code)
-        const next =
+        const redirectTarget =
           isUncertain || COORDINATOR_MOVED_ERRORS.has(error.code) ? this.#invalidateCoordinator(groupId, error) : null
         const mayRetry = isUncertain
           ? isRepeatable
           : COORDINATOR_MOVED_ERRORS.has(error.code) || RETRY_LATER_ERRORS.has(error.code)
         // Follow the first redirect immediately. Later ones back off, because the coordinator may be changing.
-        const waitMs = next !== null && failureCount === 1 ? 0 : leaderBackoffDelayMs(failureCount, this.#random)
+        const waitMs =
+          redirectTarget !== null && failureCount === 1 ? 0 : leaderBackoffDelayMs(failureCount, this.#random)
         if (!mayRetry || performance.now() + waitMs >= deadlineMs) throw error
         options.onRetry?.(error)
         await delay(waitMs, signal)
@@ -172,7 +176,7 @@ export class GroupCaller {
     const caller = member ?? { memberId: '', memberEpoch: -1 }
     const request = { groupId, offsets: offsets.map(fromOffset), ...caller, ...(transaction && { transaction }) }
     const committed = await this.#retry(groupId, true, options, (coordinator, remainingMs) =>
-      COMMITS.commit(this.#committer, coordinator, request, remainingMs, options.signal),
+      COMMIT_BATCHER.commit(this.#committer, coordinator, request, remainingMs, options.signal),
     )
     return committed.map(toCommitted)
   }
@@ -182,17 +186,17 @@ export class GroupCaller {
     if (known !== undefined) return known
     const listed = this.#brokers.get(this.#listedCoordinatorIds.get(groupId) ?? null)
     if (listed !== undefined) return { broker: listed, partition: null }
-    const coordinator = await this.#find(groupId, options)
+    const coordinator = await this.#lookUpCoordinator(groupId, options)
     this.#cacheCoordinator(groupId, coordinator)
     return coordinator
   }
 
-  /** Looks up the coordinator at any broker. Errors: COORDINATOR_NOT_AVAILABLE; those of the call. */
+  /** Looks up the coordinator at any broker. Errors: COORDINATOR_NOT_AVAILABLE; any error from `Client.call`. */
   async findCoordinator(groupId: string, options: CallOptions): Promise<BrokerAddress> {
-    return (await this.#find(groupId, options)).broker
+    return (await this.#lookUpCoordinator(groupId, options)).broker
   }
 
-  async #find(groupId: string, options: CallOptions): Promise<Coordinator> {
+  async #lookUpCoordinator(groupId: string, options: CallOptions): Promise<Coordinator> {
     const response = await this.#client.call(GroupsService.findCoordinator, { groupId }, options)
     const broker = fromEndpoint(response.coordinator?.endpoint)
     if (broker !== null) return { broker, partition: response.partition }

@@ -56,8 +56,8 @@ interface CommitQueue {
   readonly key: string
   readonly broker: BrokerAddress
   waiting: PendingCommit[]
-  callCount: number
-  isFlushDue: boolean
+  inFlightCallCount: number
+  isFlushScheduled: boolean
   /** The timer that runs while commits wait for a call in flight. */
   waitTimer: NodeJS.Timeout | null
 }
@@ -70,7 +70,7 @@ const OFFSET_BYTES = 64
 const WAIT_MS_MAX = 100
 /** How long a broker that rejects CommitGroups receives individual commits. It may be upgraded in the meantime. */
 const UNBATCHED_PERIOD_MS = 60_000
-/** The errors for an unknown or oversized call. The broker has done nothing. */
+/** The errors with which a broker rejects an unsupported or oversized call, without executing it. */
 const REJECTION_ERRORS: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'MESSAGE_TOO_LARGE'] as const)
 
 export class GroupCommitCalls {
@@ -78,7 +78,10 @@ export class GroupCommitCalls {
   /** The time until which each broker receives individual commits, by address. */
   readonly #oneByOneUntilMs = new Map<string, number>()
 
-  /** Errors: the coordinator's own; those of the call; REQUEST_TIMED_OUT, CANCELLED, CLIENT_CLOSED. */
+  /**
+   * Queues a commit for the next call to the coordinator, and resolves with its result.
+   * Errors: any error from the coordinator or from `Client.call`; REQUEST_TIMED_OUT, CANCELLED, CLIENT_CLOSED.
+   */
   commit(
     committer: Committer,
     coordinator: Coordinator,
@@ -87,11 +90,11 @@ export class GroupCommitCalls {
     signal: AbortSignal | undefined,
   ): Promise<Offsets> {
     return new Promise((resolve, reject) => {
-      const stops: (() => void)[] = []
+      const cleanups: (() => void)[] = []
       const settle = (outcome: Offsets | StratalogError): void => {
         if (pending.isSettled) return
         pending.isSettled = true
-        for (const stop of stops) stop()
+        for (const cleanup of cleanups) cleanup()
         pending.onAbandoned?.()
         if (outcome instanceof StratalogError) reject(outcome)
         else resolve(outcome)
@@ -109,13 +112,13 @@ export class GroupCommitCalls {
         isSettled: false,
         onAbandoned: null,
       }
-      stops.push(
+      cleanups.push(
         startDeadline(timeoutMs, onTimeOut),
         onAbort(signal, settle),
         onAbort(committer.client.closing, settle),
       )
       if (pending.isSettled) {
-        for (const stop of stops) stop()
+        for (const cleanup of cleanups) cleanup()
         return
       }
       const queue = this.#queueOf(committer, coordinator)
@@ -128,7 +131,7 @@ export class GroupCommitCalls {
     const key = `${formatAddress(broker)} ${partition} ${accessKey}`
     let queue = this.#queues.get(key)
     if (queue === undefined) {
-      queue = { key, broker, waiting: [], callCount: 0, isFlushDue: false, waitTimer: null }
+      queue = { key, broker, waiting: [], inFlightCallCount: 0, isFlushScheduled: false, waitTimer: null }
       this.#queues.set(key, queue)
     }
     return queue
@@ -136,25 +139,25 @@ export class GroupCommitCalls {
 
   /** Batches the commits of one event loop turn, such as those triggered by the results of the previous call. */
   #scheduleFlush(queue: CommitQueue): void {
-    if (queue.isFlushDue) return
-    if (queue.callCount > 0) {
+    if (queue.isFlushScheduled) return
+    if (queue.inFlightCallCount > 0) {
       queue.waitTimer ??= setTimeout(() => this.#flush(queue), WAIT_MS_MAX)
       return
     }
-    queue.isFlushDue = true
+    queue.isFlushScheduled = true
     setImmediate(() => this.#flush(queue))
   }
 
   #flush(queue: CommitQueue): void {
     if (queue.waitTimer !== null) clearTimeout(queue.waitTimer)
     queue.waitTimer = null
-    queue.isFlushDue = false
+    queue.isFlushScheduled = false
     const due = queue.waiting.filter(({ isSettled }) => !isSettled)
     queue.waiting = []
-    for (const commits of this.#divide(queue.broker, due)) {
-      queue.callCount++
+    for (const commits of this.#groupIntoCalls(queue.broker, due)) {
+      queue.inFlightCallCount++
       void this.#send(queue.broker, commits).finally(() => {
-        queue.callCount--
+        queue.inFlightCallCount--
         this.#onCallEnd(queue)
       })
     }
@@ -163,11 +166,11 @@ export class GroupCommitCalls {
 
   #onCallEnd(queue: CommitQueue): void {
     if (queue.waiting.length > 0) this.#scheduleFlush(queue)
-    else if (queue.callCount === 0) this.#queues.delete(queue.key)
+    else if (queue.inFlightCallCount === 0) this.#queues.delete(queue.key)
   }
 
   /** Divides the commits into calls. */
-  #divide(broker: BrokerAddress, due: readonly PendingCommit[]): PendingCommit[][] {
+  #groupIntoCalls(broker: BrokerAddress, due: readonly PendingCommit[]): PendingCommit[][] {
     const isOneByOne = this.#isOneByOne(formatAddress(broker))
     const calls: PendingCommit[][] = []
     let sizeBytes = Number.POSITIVE_INFINITY
@@ -193,9 +196,9 @@ export class GroupCommitCalls {
   /** Sends and settles the commits. Throws only on a bug. */
   async #send(broker: BrokerAddress, commits: readonly PendingCommit[]): Promise<void> {
     const cancellation = new AbortController()
-    let openCount = commits.length
+    let awaitedCount = commits.length
     const onAbandoned = (): void => {
-      if (--openCount === 0) cancellation.abort(new StratalogError('CANCELLED'))
+      if (--awaitedCount === 0) cancellation.abort(new StratalogError('CANCELLED'))
     }
     for (const each of commits) each.onAbandoned = onAbandoned
     let outcomes: readonly (Offsets | StratalogError)[]
@@ -204,9 +207,11 @@ export class GroupCommitCalls {
     } catch (error) {
       if (!(error instanceof StratalogError)) throw error
       outcomes = commits.map(() => error)
-      const others = commits.filter(({ committer, isSettled }) => !isSettled && !committer.client.closing.aborted)
-      if (error.code === 'CLIENT_CLOSED' && others.length > 0) {
-        await this.#send(broker, others)
+      const retryableCommits = commits.filter(
+        ({ committer, isSettled }) => !isSettled && !committer.client.closing.aborted,
+      )
+      if (error.code === 'CLIENT_CLOSED' && retryableCommits.length > 0) {
+        await this.#send(broker, retryableCommits)
         return
       }
       if (commits.length > 1 && REJECTION_ERRORS.has(error.code)) {
@@ -223,7 +228,7 @@ export class GroupCommitCalls {
     }
   }
 
-  /** One outcome for each commit, in their order. */
+  /** Sends the commits in one call. Returns one outcome per commit, in order. */
   async #call(
     broker: BrokerAddress,
     commits: readonly PendingCommit[],

@@ -18,16 +18,16 @@ interface PartitionResult {
   readonly error: StratalogError | null
 }
 
-interface LeaderCall<Q, A> {
+interface LeaderCall<Query, Result> {
   /** Queries one broker about partitions that it leads. Returns the results in order. */
-  readonly send: (broker: BrokerAddress, queries: readonly Q[], options: CallOptions) => Promise<A[]>
+  readonly send: (broker: BrokerAddress, queries: readonly Query[], options: CallOptions) => Promise<Result[]>
   /** Builds the result for a query that could not be sent. */
-  readonly failed: (query: Q, error: StratalogError) => A
+  readonly failed: (query: Query, error: StratalogError) => Result
 }
 
 /** A result, and whether its query should be retried. */
-interface Reply<A> {
-  readonly result: A
+interface Reply<Result> {
+  readonly result: Result
   readonly mayRetry: boolean
 }
 
@@ -48,42 +48,42 @@ const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
   'UNKNOWN_LEADER_EPOCH',
 ] as const)
 
-/** Errors: CANCELLED, CLIENT_CLOSED; all others are reported in the results. */
-export async function leaderCall<Q extends PartitionQuery, A extends PartitionResult>(
+/** Returns one result per query, in order. Throws CANCELLED or CLIENT_CLOSED; all other errors are in the results. */
+export async function leaderCall<Query extends PartitionQuery, Result extends PartitionResult>(
   client: RpcCaller,
-  queries: readonly Q[],
+  queries: readonly Query[],
   options: CallOptions,
-  call: LeaderCall<Q, A>,
-): Promise<A[]> {
+  call: LeaderCall<Query, Result>,
+): Promise<Result[]> {
   const { signal, timeoutMs = client.options.requestTimeoutMs } = options
   const deadlineMs = Date.now() + timeoutMs
   const retryEndMs = Math.min(deadlineMs, Date.now() + RETRY_TIMEOUT_MS)
-  const results = new Array<A>(queries.length)
-  let due = queries.map((_, index) => index)
+  const results = new Array<Result>(queries.length)
+  let pendingIndexes = queries.map((_, index) => index)
   for (let failureCount = 1; ; failureCount++) {
-    const round: CallOptions = { signal, timeoutMs: Math.max(1, deadlineMs - Date.now()) }
-    const sentQueries = due.map((index) => queries[index]!)
-    const replies = await queryLeaders(client, sentQueries, round, call)
-    due.forEach((index, position) => {
+    const attemptOptions: CallOptions = { signal, timeoutMs: Math.max(1, deadlineMs - Date.now()) }
+    const sentQueries = pendingIndexes.map((index) => queries[index]!)
+    const replies = await queryLeaders(client, sentQueries, attemptOptions, call)
+    pendingIndexes.forEach((index, position) => {
       results[index] = replies[position]!.result
     })
-    due = due.filter((_, position) => replies[position]!.mayRetry)
+    pendingIndexes = pendingIndexes.filter((_, position) => replies[position]!.mayRetry)
     const pauseMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
-    if (due.length === 0 || Date.now() + pauseMs >= retryEndMs) return results
+    if (pendingIndexes.length === 0 || Date.now() + pauseMs >= retryEndMs) return results
     await delay(pauseMs, signal)
-    const topics = new Set(due.map((index) => queries[index]!.topic))
+    const topics = new Set(pendingIndexes.map((index) => queries[index]!.topic))
     await client.metadata.refresh([...topics], { signal }).catch(failureOf)
   }
 }
 
-async function queryLeaders<Q extends PartitionQuery, A extends PartitionResult>(
+async function queryLeaders<Query extends PartitionQuery, Result extends PartitionResult>(
   client: RpcCaller,
-  queries: readonly Q[],
+  queries: readonly Query[],
   options: CallOptions,
-  { send, failed }: LeaderCall<Q, A>,
-): Promise<Reply<A>[]> {
+  { send, failed }: LeaderCall<Query, Result>,
+): Promise<Reply<Result>[]> {
   const { metadata } = client
-  const replies = new Array<Reply<A>>(queries.length)
+  const replies = new Array<Reply<Result>>(queries.length)
   const groups = new Map<string, { readonly broker: BrokerAddress; readonly indexes: number[] }>()
   await Promise.all(
     queries.map(async (query, index) => {

@@ -25,10 +25,10 @@ interface PartitionRecords {
 }
 
 /**
- * One acknowledgement for each record, in the order of the request.
+ * Sends the records, and returns one acknowledgement for each, in the order of the request.
  *
- * Errors: those of fetching the topic's metadata; the first call's error if the calls to all leaders failed. If only
- * some failed, their errors are in the acknowledgements.
+ * Rejects if the topic's metadata cannot be fetched, or with the first call's error if the calls to all leaders fail.
+ * If only some calls fail, their errors are in the acknowledgements.
  */
 export async function producePlain(
   client: RpcCaller,
@@ -81,14 +81,14 @@ function checkRecord(topic: string, record: PlainRecord): void {
 }
 
 /** Clients that have already been warned about the timestamp unit. Each client is warned only once. */
-const warned = new WeakSet<RpcCaller>()
+const warnedClients = new WeakSet<RpcCaller>()
 
 function warnOfUnit(client: RpcCaller, { topic, records }: PlainProduce): void {
-  if (warned.has(client)) return
+  if (warnedClients.has(client)) return
   for (const { timestamp } of records) {
     const warning = timestamp === undefined ? null : unitWarning(topic, timestamp)
     if (warning === null) continue
-    warned.add(client)
+    warnedClients.add(client)
     warnThrough(client.notices)(warning)
     return
   }
@@ -101,13 +101,14 @@ async function byPartition(
 ): Promise<PartitionRecords[]> {
   const { topic, partition, records } = request
   const { partitions } = await client.metadata.topic(topic, options)
-  const keyless = Math.floor(Math.random() * partitions.length)
+  const keylessPartition = Math.floor(Math.random() * partitions.length)
   const parts = new Map<string, PartitionRecords>()
   for (const [index, { key }] of records.entries()) {
-    const number = partition ?? (key === null || key === undefined ? keyless : partitionForKey(key, partitions.length))
-    const broker = await client.metadata.leader(topic, number, options)
-    const name = `${formatAddress(broker)} ${number}`
-    const part = parts.get(name) ?? { broker, partition: number, indexes: [] }
+    const partitionIndex =
+      partition ?? (key === null || key === undefined ? keylessPartition : partitionForKey(key, partitions.length))
+    const broker = await client.metadata.leader(topic, partitionIndex, options)
+    const name = `${formatAddress(broker)} ${partitionIndex}`
+    const part = parts.get(name) ?? { broker, partition: partitionIndex, indexes: [] }
     part.indexes.push(index)
     parts.set(name, part)
   }

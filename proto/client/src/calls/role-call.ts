@@ -19,7 +19,7 @@ const CHECK_INTERVAL_MS = 250
 export interface RoleCall<T> {
   /** The last known holder of the role. */
   readonly broker: BrokerAddress
-  /** Must end when the signal is aborted. */
+  /** Makes the call. It must end when the signal is aborted. */
   readonly attempt: (signal: AbortSignal) => Promise<T>
   /** Queries other brokers for the current holder of the role; null if there is none. */
   readonly findHolder: (signal: AbortSignal) => Promise<BrokerAddress | null>
@@ -28,7 +28,7 @@ export interface RoleCall<T> {
   readonly signal: AbortSignal | undefined
 }
 
-/** Errors: NETWORK_EXCEPTION when another broker has taken over the role; those of the call. */
+/** Runs `attempt`. Errors: any error from `attempt`; NETWORK_EXCEPTION when another broker has taken over the role. */
 export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
   const { broker, attempt, findHolder, silentMs, signal } = call
   const name = formatAddress(broker)

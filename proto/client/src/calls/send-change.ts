@@ -16,7 +16,7 @@ const RESPONSE_LOST_ERRORS: ReadonlySet<string> = new Set(['NETWORK_EXCEPTION', 
 /** The error that may follow a lost response while the only known broker restarts. */
 const BROKER_RESTARTING_ERROR = 'BROKER_NOT_AVAILABLE'
 
-/** Sends an idempotent change. Errors: those of Client.call. */
+/** Sends an idempotent change. Errors: the same as for Client.call. */
 export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   client: RpcCaller,
   method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
@@ -38,7 +38,7 @@ export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>
   }
 }
 
-/** Sends a change that is applied only once, however often it is retried. Errors: those of Client.call. */
+/** Sends a change that is applied only once, however often it is retried. Errors: the same as for Client.call. */
 export function sendChangeOnce<RequestIn extends { commandId?: string | null }, RequestOut, ResponseIn, ResponseOut>(
   client: RpcCaller,
   method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,

@@ -30,9 +30,9 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
 ): Promise<{ readonly response: ResponseOut } | CallFailure> {
   const abortController = new AbortController()
   const stopListening = onAbort(signal, (error) => abortController.abort(error))
-  let problem = 'could not be reached in time'
+  let timeoutReason = 'could not be reached in time'
   const cancelDeadline = startDeadline(timeoutMs, () => {
-    const text = `broker ${formatAddress(connections.first.address)} ${problem} (${Math.round(timeoutMs)} ms)`
+    const text = `broker ${formatAddress(connections.first.address)} ${timeoutReason} (${Math.round(timeoutMs)} ms)`
     abortController.abort(new StratalogError('REQUEST_TIMED_OUT', text))
   })
   let stopRenewing: (() => void) | undefined
@@ -42,11 +42,11 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
       reservation === null ? connections.first : await withAbort(reservation.connection, abortController.signal)
     const { client, metadata } = await withAbort(connection.forCall(), abortController.signal)
     if (!mayBegin()) return { error: new StratalogError('CANCELLED'), sent: false }
-    problem = 'did not respond in time'
+    timeoutReason = 'did not respond in time'
     stopRenewing = connection.keepAuthenticated(metadata)
     const outcome = await send(client, metadata, connection.address, method, request, abortController.signal)
-    if ('error' in outcome) return { ...outcome, error: connection.judge(metadata, outcome.error) }
-    connection.accepted(metadata)
+    if ('error' in outcome) return { ...outcome, error: connection.classifyError(metadata, outcome.error) }
+    connection.onCredentialsAccepted(metadata)
     return outcome
   } catch (error) {
     return { error: error as StratalogError, sent: false }

@@ -3,7 +3,7 @@ import { fromErrorDetail, type StratalogError, type stratalog } from '@stratalog
 
 export interface BrokerHost {
   readonly brokerId: number
-  /** The reason why the other fields are unknown. The code is INVALID_REQUEST for a broker of release 0.1.0. */
+  /** If set, the host is not described, and the other fields are unknown. Release 0.1.0 gives INVALID_REQUEST. */
   readonly error: StratalogError | null
   /** Clock skew relative to the responding broker; accurate to half the round-trip time. */
   readonly clockAheadMs: number

@@ -19,8 +19,8 @@ test('the broker list is refreshed soon, again after a failure, then rarely, and
     return askedCount
   }
   assert.equal(await after(1000), 0, 'they are not needed')
-  list.keep('t')
-  list.keep('t')
+  list.startRefreshing('t')
+  list.startRefreshing('t')
   assert.equal(await after(1000), 1)
   assert.equal(await after(1000), 2)
   assert.equal(await after(60_000), 2)
@@ -36,7 +36,7 @@ test('a client that has fetched topic metadata needs no initial refresh', async 
     askedCount++
   }
   const list = new BrokerList({ refresh, brokers: [{ host: 'h', port: 1, brokerId: 1 }] })
-  list.keep('t')
+  list.startRefreshing('t')
   for (const [ms, count] of [
     [1000, 0],
     [300_000, 1],

@@ -21,8 +21,8 @@ export class BrokerList {
    * Starts the periodic refresh. Later calls have no effect.
    * @param topic the topic to describe. Any topic works, because every metadata response lists the brokers.
    */
-  keep(topic: string): void {
-    if (this.#timer === null) this.#renewAfter(INITIAL_DELAY_MS, topic, () => this.#metadata.brokers.length === 0)
+  startRefreshing(topic: string): void {
+    if (this.#timer === null) this.#scheduleRefresh(INITIAL_DELAY_MS, topic, () => this.#metadata.brokers.length === 0)
   }
 
   close(): void {
@@ -30,16 +30,16 @@ export class BrokerList {
     this.#isClosed = true
   }
 
-  #renewAfter(pauseMs: number, topic: string, isNeeded: () => boolean = () => true): void {
-    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#renew(topic, isNeeded()), pauseMs).unref()
+  #scheduleRefresh(pauseMs: number, topic: string, isNeeded: () => boolean = () => true): void {
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#refresh(topic, isNeeded()), pauseMs).unref()
   }
 
-  async #renew(topic: string, isNeeded: boolean): Promise<void> {
+  async #refresh(topic: string, isNeeded: boolean): Promise<void> {
     try {
       if (isNeeded) await this.#metadata.refresh([topic])
-      this.#renewAfter(REFRESH_INTERVAL_MS, topic)
+      this.#scheduleRefresh(REFRESH_INTERVAL_MS, topic)
     } catch {
-      this.#renewAfter(INITIAL_DELAY_MS, topic)
+      this.#scheduleRefresh(INITIAL_DELAY_MS, topic)
     }
   }
 }

@@ -23,17 +23,19 @@ export function probeBroker(
 ): Promise<number> {
   return new Promise<number>((resolve, reject) => {
     const socket = connectTcp({ host: address.host, port: address.port, noDelay: true })
-    const opened: { destroy(): void }[] = [socket]
+    const openResources: { destroy(): void }[] = [socket]
     const finish = (outcome: Error | number): void => {
       cancelDeadline()
       stop()
-      for (const each of opened.toReversed()) each.destroy()
+      for (const each of openResources.toReversed()) each.destroy()
       if (typeof outcome === 'number') resolve(outcome)
       else reject(outcome)
     }
     const cancelDeadline = startDeadline(timeoutMs, () => {
       const reason =
-        opened.length > 1 ? 'it accepts connections but does not speak HTTP/2' : 'no response to the connection attempt'
+        openResources.length > 1
+          ? 'it accepts connections but does not speak HTTP/2'
+          : 'no response to the connection attempt'
       finish(new Error(`${reason} within ${timeoutMs} ms`))
     })
     const stop = onAbort(signal, finish)
@@ -53,7 +55,7 @@ export function probeBroker(
       })
       const scheme = tls === null ? 'http' : 'https'
       const session = connectHttp2(`${scheme}://probe`, { createConnection: () => transport })
-      opened.push(transport, session)
+      openResources.push(transport, session)
       session.on('error', fail)
       session.once('remoteSettings', ({ maxConcurrentStreams = Infinity }) => finish(maxConcurrentStreams))
       session.once('close', () => fail(new Error('the peer closed the connection')))

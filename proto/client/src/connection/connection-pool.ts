@@ -28,7 +28,7 @@ export class ConnectionPool {
     })
   }
 
-  /** The connections to a broker for a purpose; a new one is not connected yet. Errors: CLIENT_CLOSED. */
+  /** Returns the connections to a broker for a purpose, without connecting them. Errors: CLIENT_CLOSED. */
   get(address: BrokerAddress, purpose: Purpose): ConnectionSet {
     if (this.#closing.signal.aborted) throw new StratalogError('CLIENT_CLOSED')
     const key = `${purpose} ${formatAddress(address)}`

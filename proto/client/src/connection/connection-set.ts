@@ -15,7 +15,7 @@ export const CONNECTION_COUNT_MAX = 64
 
 /** An HTTP/2 stream that is reserved on a connection for one call. */
 export interface Reservation {
-  /** Errors: those of {@link BrokerConnection.ready}. */
+  /** The connection on which the stream is reserved. Rejects like {@link BrokerConnection.ready}. */
   readonly connection: Promise<BrokerConnection>
   /** To be called when the call has ended. Idempotent. */
   release(): void
@@ -44,7 +44,7 @@ export class ConnectionSet {
   reserveLongLived(): Reservation {
     let entry: ConnectionEntry | null = null
     let isReleased = false
-    const take = (): BrokerConnection => {
+    const reserve = (): BrokerConnection => {
       if (isReleased || this.#isClosed) return this.first
       entry = this.#entryWithCapacity()
       entry.longLivedCount++
@@ -54,8 +54,9 @@ export class ConnectionSet {
       if (!isReleased && entry !== null) entry.longLivedCount--
       isReleased = true
     }
+    // The broker's stream limit is unknown until the first connection is ready, so a second reservation waits for it.
     const needsLimit = this.first.streamCountMax === null && this.#entries[0]!.longLivedCount > 0
-    return { connection: needsLimit ? this.first.ready().then(take) : Promise.resolve(take()), release }
+    return { connection: needsLimit ? this.first.ready().then(reserve) : Promise.resolve(reserve()), release }
   }
 
   close(): void {

@@ -31,7 +31,7 @@ export class ConnectionWatch {
     const { silenceTimeoutMs, requestTimeoutMs } = options
     // A small-message connection may be silent for as long as a call may take.
     const smallConnectionMs = Math.max(silenceTimeoutMs, requestTimeoutMs)
-    this.#detector = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallConnectionMs: smallConnectionMs })
+    this.#detector = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallConnectionMs })
   }
 
   /**
@@ -54,8 +54,8 @@ export class ConnectionWatch {
   }
 
   /** Records that the broker has responded on an unmonitored socket. */
-  heard(address: BrokerAddress): void {
-    this.#detector.heard(formatAddress(address))
+  recordActivity(address: BrokerAddress): void {
+    this.#detector.recordActivity(formatAddress(address))
   }
 
   silentMs(address: BrokerAddress): number {

@@ -56,6 +56,7 @@ export class BrokerConnection {
   }
 
   /**
+   * Returns the channel, after connecting it if necessary.
    * Errors: BROKER_NOT_AVAILABLE naming the address, within `connectTimeoutMs`; BROKER_NOT_TRUSTED and
    * SASL_AUTHENTICATION_FAILED for certificates; CLIENT_CLOSED.
    */
@@ -69,7 +70,7 @@ export class BrokerConnection {
   }
 
   /**
-   * Returns a connected channel and the gRPC metadata for one call. Errors: those of {@link ready};
+   * Returns a connected channel and the gRPC metadata for one call. Errors: any error from {@link ready};
    * SASL_AUTHENTICATION_FAILED if the credentials provider fails.
    */
   async forCall(): Promise<{ readonly client: CallChannel; readonly metadata: Metadata }> {
@@ -89,14 +90,14 @@ export class BrokerConnection {
     return this.#socket?.bytesRead ?? 0
   }
 
-  /** Classifies a broker's error for a call; see ClientLogin.judge. */
-  judge(metadata: Metadata, error: StratalogError): StratalogError {
-    return this.#options.login?.judge(metadata, error) ?? error
+  /** Classifies a broker's error for a call; see ClientLogin.classifyError. */
+  classifyError(metadata: Metadata, error: StratalogError): StratalogError {
+    return this.#options.login?.classifyError(metadata, error) ?? error
   }
 
   /** Records that the broker has accepted a call's credentials. */
-  accepted(metadata: Metadata): void {
-    this.#options.login?.accepted(metadata)
+  onCredentialsAccepted(metadata: Metadata): void {
+    this.#options.login?.markAccepted(metadata)
   }
 
   /** Closes this channel and ends its calls; the next `ready()` connects another. */
@@ -134,7 +135,7 @@ export class BrokerConnection {
     let channel: GrpcClient | null = null
     try {
       this.streamCountMax = await probeBroker(this.address, tls, connectTimeoutMs, signal)
-      this.#watch.heard(this.address)
+      this.#watch.recordActivity(this.address)
       const onSocket = (socket: Socket): void => {
         this.#socket = socket
         this.#watch.add(this.address, socket, SMALL_PURPOSES.has(this.purpose))

@@ -79,15 +79,16 @@ export class DataConnection {
     return this.#socket.bytesRead
   }
 
+  /** Whether the connection has ended or was closed. */
   get isOver(): boolean {
     return this.#isClosed
   }
 
   /** Delivers the buffered responses, and from now on delivers responses as they arrive. */
   begin(): void {
-    const early = this.#bufferedResponses ?? []
+    const buffered = this.#bufferedResponses ?? []
     this.#bufferedResponses = null
-    for (const response of early) this.#onResponse(response)
+    for (const response of buffered) this.#onResponse(response)
   }
 
   /**

@@ -51,7 +51,7 @@ export interface LocalTransport {
 /** Errors: INVALID_CONFIG if it is not a transport, or if network options are also set. */
 export function checkLocalTransport(
   transport: LocalTransport,
-  others: Readonly<Record<'bootstrap' | 'tls', unknown>>,
+  networkOptions: Readonly<Record<'bootstrap' | 'tls', unknown>>,
 ): void {
   if (typeof (transport as LocalTransport | null)?.openChannel !== 'function') {
     throw new StratalogError('INVALID_CONFIG', 'option transport is not the transport of an in-process broker', {
@@ -59,7 +59,7 @@ export function checkLocalTransport(
       metadata: { field: 'transport' },
     })
   }
-  for (const [name, value] of Object.entries(others)) {
+  for (const [name, value] of Object.entries(networkOptions)) {
     if (value === undefined) continue
     throw new StratalogError(
       'INVALID_CONFIG',

@@ -2,7 +2,7 @@
 import type { StratalogError } from '@stratalog/proto'
 import type { Notices } from '../notices.ts'
 
-const SUBJECT = 'cluster'
+const NOTICE_SUBJECT = 'cluster'
 const OUTAGE_MS = 3_000
 
 export class OutageReporter {
@@ -13,23 +13,23 @@ export class OutageReporter {
     this.#notices = notices
   }
 
-  reached(): void {
+  onReached(): void {
     if (this.#outage === null) return
     this.#outage = null
-    this.#notices.settle(SUBJECT, 'brokers can be reached again')
+    this.#notices.settle(NOTICE_SUBJECT, 'brokers can be reached again')
   }
 
   /** @param startedMs start of the failed call, by `performance.now()`. */
-  unreachable(error: StratalogError, startedMs: number): void {
+  onUnreachable(error: StratalogError, startedMs: number): void {
     this.#outage ??= { sinceMs: startedMs, failureCount: 0, isReported: false }
     const outage = this.#outage
     outage.failureCount++
-    const forMs = performance.now() - outage.sinceMs
-    if (outage.isReported || outage.failureCount < 2 || forMs < OUTAGE_MS) return
+    const outageDurationMs = performance.now() - outage.sinceMs
+    if (outage.isReported || outage.failureCount < 2 || outageDurationMs < OUTAGE_MS) return
     outage.isReported = true
-    this.#notices.reportOnce(SUBJECT, {
+    this.#notices.reportOnce(NOTICE_SUBJECT, {
       code: 'BROKERS_UNREACHABLE',
-      message: `for ${Math.round(forMs / 1_000)} s ${error.message}; the client keeps trying`,
+      message: `for ${Math.round(outageDurationMs / 1_000)} s ${error.message}; the client keeps trying`,
       hint: error.hint,
       details: { err: error },
     })

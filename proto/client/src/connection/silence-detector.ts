@@ -51,7 +51,7 @@ export class SilenceDetector<Connection extends WatchedConnection> {
   readonly #limits: SilenceLimits
   readonly #connections = new Map<Connection, ConnectionActivity>()
   /** Time without any byte from each connected broker, ms. */
-  readonly #brokers = new Map<string, number>()
+  readonly #silentMsByBroker = new Map<string, number>()
   #lastTickMs: number | null = null
 
   constructor(limits: SilenceLimits) {
@@ -65,43 +65,43 @@ export class SilenceDetector<Connection extends WatchedConnection> {
   /** Starts to watch a new connection; connecting shows that the broker is alive. */
   add(connection: Connection): void {
     this.#connections.set(connection, { receivedBytes: connection.receivedBytes(), silentMs: 0 })
-    this.#brokers.set(connection.broker, 0)
+    this.#silentMsByBroker.set(connection.broker, 0)
   }
 
   delete(connection: Connection): void {
     this.#connections.delete(connection)
     for (const { broker } of this.#connections.keys()) if (broker === connection.broker) return
-    this.#brokers.delete(connection.broker)
+    this.#silentMsByBroker.delete(connection.broker)
   }
 
-  /** Records other evidence that the broker is alive. */
-  heard(broker: string): void {
-    if (this.#brokers.has(broker)) this.#brokers.set(broker, 0)
+  /** Resets a broker's silence, because it has responded on a connection that is not watched. */
+  recordActivity(broker: string): void {
+    if (this.#silentMsByBroker.has(broker)) this.#silentMsByBroker.set(broker, 0)
   }
 
   /** Time since any data arrived from the broker on any connection, in ms; 0 if there is no connection. */
   silentMs(broker: string): number {
-    return this.#brokers.get(broker) ?? 0
+    return this.#silentMsByBroker.get(broker) ?? 0
   }
 
   tick(nowMs: number): WatchFindings<Connection> {
     const sinceMs = this.#lastTickMs === null ? 0 : Math.max(0, nowMs - this.#lastTickMs)
     this.#lastTickMs = nowMs
     const stepMs = Math.min(sinceMs, 2 * WATCH_TICK_MS)
-    for (const [broker, silentMs] of this.#brokers) this.#brokers.set(broker, silentMs + stepMs)
+    for (const [broker, silentMs] of this.#silentMsByBroker) this.#silentMsByBroker.set(broker, silentMs + stepMs)
     for (const [connection, state] of this.#connections) {
       const receivedBytes = connection.receivedBytes()
       if (receivedBytes === state.receivedBytes) state.silentMs += stepMs
       else {
         state.receivedBytes = receivedBytes
         state.silentMs = 0
-        this.#brokers.set(connection.broker, 0)
+        this.#silentMsByBroker.set(connection.broker, 0)
       }
     }
-    return { dead: this.#dead(), suspect: this.#suspect(stepMs) }
+    return { dead: this.#findDead(), suspect: this.#findSuspect(stepMs) }
   }
 
-  #dead(): Connection[] {
+  #findDead(): Connection[] {
     const dead: Connection[] = []
     for (const [connection, { silentMs }] of this.#connections) {
       const isDropped = connection.isSmall && silentMs >= this.#limits.smallConnectionMs
@@ -110,7 +110,7 @@ export class SilenceDetector<Connection extends WatchedConnection> {
     return dead
   }
 
-  #suspect(stepMs: number): Connection[] {
+  #findSuspect(stepMs: number): Connection[] {
     const skipped = new Set<string>()
     const suspect: Connection[] = []
     for (const { broker, isSmall } of this.#connections.keys()) if (isSmall) skipped.add(broker)

@@ -10,13 +10,13 @@ import { createHash, type Hash } from 'node:crypto'
 import type { ResolvedClientOptions } from '../options.ts'
 import type { Pem } from './tls.ts'
 
-let nextUnshared = 0
+let nextUniqueKeyNumber = 0
 
 /** Returns the client's key, which contains no secrets. */
 export function accessKeyOf(options: ResolvedClientOptions): string {
   const { clientId, connectTimeoutMs, silenceTimeoutMs, receiveMessageBytesMax, login, tls, transport } = options
   const credentials = login === null ? null : login.fixedCredentials
-  if (transport !== null || credentials === undefined) return `unshared-${nextUnshared++}`
+  if (transport !== null || credentials === undefined) return `unshared-${nextUniqueKeyNumber++}`
   const hash = createHash('sha256')
   addText(hash, JSON.stringify({ clientId, connectTimeoutMs, silenceTimeoutMs, receiveMessageBytesMax, credentials }))
   if (tls !== null) {
@@ -33,7 +33,7 @@ function addPem(hash: Hash, pem: Pem | undefined): void {
   for (const part of parts) addText(hash, part)
 }
 
-/** Includes the length, so that different sequences of strings cannot hash alike. */
+/** Adds a string to the hash, prefixed with its length so that different sequences of strings cannot hash alike. */
 function addText(hash: Hash, text: string | Uint8Array): void {
   const bytes = Buffer.from(text as string)
   hash.update(`${bytes.length} `).update(bytes)

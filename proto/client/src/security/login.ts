@@ -48,7 +48,7 @@ const RENEWAL_PAUSE_MS = 1_000
 export class ClientLogin {
   readonly #auth: Credentials | CredentialsProvider
   /** Metadata that a broker has accepted. */
-  readonly #accepted = new WeakSet<Metadata>()
+  readonly #acceptedMetadata = new WeakSet<Metadata>()
   readonly #sessionId: string = randomUUID()
   #header: Header | null = null
   #refreshing: Promise<Header> | null = null
@@ -59,14 +59,14 @@ export class ClientLogin {
     if (typeof auth !== 'function') this.#header = { ...toHeader(auth, this.#sessionId), renewAtMs: Infinity }
   }
 
-  /** Undefined if the credentials come from a provider. */
+  /** The configured credentials; undefined if they come from a provider. */
   get fixedCredentials(): Credentials | undefined {
     return typeof this.#auth === 'function' ? undefined : this.#auth
   }
 
   /**
-   * Returns the credentials for replay worker threads, which authenticate as this client. Errors: those of the
-   * provider.
+   * Returns the credentials for replay worker threads, which authenticate as this client. Rejects if the credentials
+   * provider throws.
    */
   async credentials(): Promise<Credentials> {
     return typeof this.#auth === 'function' ? await this.#auth() : this.#auth
@@ -104,31 +104,31 @@ export class ClientLogin {
   }
 
   /** Records that a broker has accepted a call with this metadata. */
-  accepted(metadata: Metadata): void {
-    this.#accepted.add(metadata)
+  markAccepted(metadata: Metadata): void {
+    this.#acceptedMetadata.add(metadata)
   }
 
   /**
    * Classifies the error of a call with this metadata. A token that was accepted before has merely expired, so the call
    * may be retried with the next token.
    */
-  judge(metadata: Metadata, error: StratalogError): StratalogError {
+  classifyError(metadata: Metadata, error: StratalogError): StratalogError {
     const isRejected = error.code === 'SASL_AUTHENTICATION_FAILED'
     if (typeof this.#auth !== 'function' || !(isRejected || error.code === 'SESSION_ENDED')) return error
     if (this.#header?.metadata === metadata) this.#header = null
-    return isRejected && this.#accepted.has(metadata)
+    return isRejected && this.#acceptedMetadata.has(metadata)
       ? new StratalogError('SESSION_ENDED', error.message, { cause: error })
       : error
   }
 
   #refreshHeader(): Promise<Header> {
-    this.#refreshing ??= this.#provide().finally(() => {
+    this.#refreshing ??= this.#fetchHeader().finally(() => {
       this.#refreshing = null
     })
     return this.#refreshing
   }
 
-  async #provide(): Promise<Header> {
+  async #fetchHeader(): Promise<Header> {
     try {
       this.#header = toHeader(await this.credentials(), this.#sessionId)
       return this.#header
@@ -140,7 +140,7 @@ export class ClientLogin {
 }
 
 function toHeader(credentials: Credentials, sessionId: string): Header {
-  // Keep a string out of error messages, because it could be the password.
+  // A non-object is not passed to `checkOptions`, because its error might quote a string that is the password.
   checkOptions('auth', typeof credentials === 'object' ? credentials : {}, OPTIONS)
   const { user, password, token } = (credentials ?? {}) as Partial<PasswordLogin & TokenLogin>
   const isToken = token !== undefined

@@ -9,7 +9,7 @@ import type { CallChannel } from '../connection/local-transport.ts'
 import { startDeadline } from '../deadline.ts'
 import type { ClientLogin } from './login.ts'
 
-/** A third of the smallest `connections.max.reauth.ms`. */
+/** The longest time between re-authentications: a third of the smallest allowed `connections.max.reauth.ms`. */
 const INTERVAL_MS_MAX = 20_000
 const INTERVAL_MS_MIN = 50
 const RETRY_MS = 1_000
@@ -18,7 +18,7 @@ const TIMEOUT_MS = 15_000
 export class Reauthentication {
   readonly #login: ClientLogin
   readonly #channel: () => CallChannel | null
-  #openCount = 0
+  #openCallCount = 0
   #timer: NodeJS.Timeout | undefined
   /** The `performance.now()` time at which the timer fires. */
   #timerAtMs = Infinity
@@ -34,9 +34,9 @@ export class Reauthentication {
    * @returns the function to call, once, when it has ended.
    */
   track(metadata: Metadata): () => void {
-    this.#openCount++
+    this.#openCallCount++
     this.#scheduleAt(this.#login.renewalTimeOf(metadata))
-    return () => void this.#openCount--
+    return () => void this.#openCallCount--
   }
 
   close(): void {
@@ -58,7 +58,7 @@ export class Reauthentication {
    */
   async #run(): Promise<void> {
     this.#timerAtMs = Infinity
-    if (this.#openCount === 0) return
+    if (this.#openCallCount === 0) return
     try {
       const metadata = await this.#login.renewedMetadata()
       const channel = this.#channel()

@@ -48,7 +48,9 @@ export class ClientTls {
     checkOptions('tls', options, OPTIONS)
     const { ca, cert, key } = options
     if ((cert === undefined) !== (key === undefined)) {
-      throw unusable(`tls.${cert === undefined ? 'cert' : 'key'} is missing: certificate and key go together`)
+      throw invalidTlsOptionError(
+        `tls.${cert === undefined ? 'cert' : 'key'} is missing: certificate and key go together`,
+      )
     }
     this.#options = options
     try {
@@ -59,7 +61,7 @@ export class ClientTls {
         ...(key === undefined ? {} : { key: toBuffers('key', key) }),
       })
     } catch (error) {
-      throw unusable(`option tls cannot be used: ${messageOf(error)}`)
+      throw invalidTlsOptionError(`option tls cannot be used: ${messageOf(error)}`)
     }
   }
 
@@ -106,12 +108,12 @@ export function certificateError(address: BrokerAddress, cause: unknown): Strata
   return new StratalogError('BROKER_NOT_TRUSTED', text, { cause, hint })
 }
 
-/** An IP address is checked against the certificate, but must not be sent as the SNI name (RFC 6066, 3). */
+/** Returns the SNI option for a host name. An IP address gets none, because RFC 6066, section 3, forbids it. */
 function sniOptions(name: string): ConnectionOptions {
   return isIP(name) === 0 ? { servername: name } : {}
 }
 
-/** Checks for PEM text, because Node accepts any value as a CA and then trusts no certificate. */
+/** Converts PEM input to Buffers. Throws for other input, which Node would accept as a CA and then trust nothing. */
 function toBuffers(name: string, pem: Pem): Buffer[] {
   return (typeof pem === 'string' || pem instanceof Uint8Array ? [pem] : pem).map((part) => {
     const bytes = Buffer.from(part as string)
@@ -121,7 +123,7 @@ function toBuffers(name: string, pem: Pem): Buffer[] {
   })
 }
 
-function unusable(message: string): StratalogError {
+function invalidTlsOptionError(message: string): StratalogError {
   return new StratalogError('INVALID_CONFIG', message, {
     hint: 'Pass PEM text, such as the result of readFileSync for the .pem and .key files. A key must not have a passphrase.',
     metadata: { field: 'tls' },

@@ -12,7 +12,7 @@ import { type ChannelCredentials, credentials } from '@grpc/grpc-js'
 
 /**
  * @param onSocket called with each connected socket.
- * @param encrypt begins TLS on it; null without encryption.
+ * @param encrypt starts TLS on the socket; null without encryption.
  */
 export function watchedCredentials(
   onSocket: (socket: Socket) => void,
@@ -25,7 +25,7 @@ export function watchedCredentials(
     return {
       connect: (socket) => {
         onSocket(socket)
-        return encrypt === null ? connector.connect(socket) : secured(encrypt(socket))
+        return encrypt === null ? connector.connect(socket) : waitForHandshake(encrypt(socket))
       },
       waitForReady: () => connector.waitForReady(),
       getCallCredentials: () => connector.getCallCredentials(),
@@ -35,7 +35,7 @@ export function watchedCredentials(
   return plain
 }
 
-function secured(socket: TLSSocket): Promise<{ readonly socket: TLSSocket; readonly secure: true }> {
+function waitForHandshake(socket: TLSSocket): Promise<{ readonly socket: TLSSocket; readonly secure: true }> {
   return new Promise((resolve, reject) => {
     // The listeners are not removed, because grpc-js adds its own only later.
     socket.on('error', reject)

@@ -1,6 +1,6 @@
 /**
- * A gRPC server for tests of the transport: real grpc-js on loopback, with handlers given by the test. It knows
- * nothing of brokers; what clients do with a broker is tested against the real one.
+ * A gRPC server for tests of the transport: real grpc-js on loopback, with handlers given by the test. It has no
+ * broker behavior. Tests that need such behavior use a real broker.
  */
 import { Server, ServerCredentials, type UntypedServiceImplementation } from '@grpc/grpc-js'
 
@@ -18,10 +18,10 @@ export async function startWireServer(
   for (const { method, handler } of methods) {
     server.addService({ call: method as never }, { call: handler })
   }
-  const bound = await new Promise<number>((resolve, reject) => {
+  const boundPort = await new Promise<number>((resolve, reject) => {
     server.bindAsync(`127.0.0.1:${port}`, credentials, (error, actual) =>
       error === null ? resolve(actual) : reject(error),
     )
   })
-  return { bootstrap: `127.0.0.1:${bound}`, port: bound, stop: () => server.forceShutdown() }
+  return { bootstrap: `127.0.0.1:${boundPort}`, port: boundPort, stop: () => server.forceShutdown() }
 }

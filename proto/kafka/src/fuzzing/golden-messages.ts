@@ -14,7 +14,7 @@ export interface GoldenMessage {
   readonly frame: Buffer
 }
 
-/** A line is the kind, the sender, the API, its version and the frame as base64. */
+/** Reads the recorded messages. Each line holds the kind, the sender, the API, its version and the frame as base64. */
 export function readGoldenMessages(kind: 'request' | 'response'): GoldenMessage[] {
   const text = readFileSync(new URL('../../testdata/messages.txt', import.meta.url), 'utf8')
   return text

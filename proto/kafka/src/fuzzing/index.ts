@@ -29,8 +29,8 @@ function apiOf(key: number): Api<unknown, unknown> {
 function checkRoundTrip<Message>(type: MessageType<Message>, version: number, message: Message): void {
   const writer = new KafkaWriter()
   type.write(writer, version, message as Draft<Message>)
-  const again = type.read(new KafkaReader(Buffer.concat(writer.finish())), version)
-  if (!isDeepStrictEqual(again, message))
+  const decoded = type.read(new KafkaReader(Buffer.concat(writer.finish())), version)
+  if (!isDeepStrictEqual(decoded, message))
     throw new Error(`${type.name} ${version} changed in an encode and decode round trip`)
 }
 
@@ -46,7 +46,7 @@ const requests: Target = {
   isRefusal,
 }
 
-/** The API key and version precede the response. */
+/** Fuzzes responses. Each input starts with the API key and version, which a response frame does not contain. */
 const responses: Target = {
   name: 'network/kafka-response',
   samples: () =>

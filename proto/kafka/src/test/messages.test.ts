@@ -6,7 +6,7 @@ import * as records from '../records.ts'
 import type { MessageType } from '../wire/message-type.ts'
 import { KafkaReader } from '../wire/reader.ts'
 import { KafkaWriter } from '../wire/writer.ts'
-import { emptyItems, encodeMessage, type Random, randomMessage, readSchemas, type Schema } from './schema.ts'
+import { encodeMessage, findZeroSizeItems, type Random, randomMessage, readSchemas, type Schema } from './schema.ts'
 
 const SAMPLE_COUNT = 12
 /** Cuts of a message that are tried, at most. */
@@ -99,5 +99,5 @@ test('omitted fields get their defaults', () => {
 })
 
 test('every array item takes at least one byte, which the limits of the reader rely on', () => {
-  assert.deepEqual(schemas.flatMap(emptyItems), [])
+  assert.deepEqual(schemas.flatMap(findZeroSizeItems), [])
 })

@@ -30,17 +30,24 @@ export interface Schema {
 /** A whole number from 0 up to, but not including, the limit. */
 export type Random = (limit: number) => number
 
-interface Style {
+interface EncodingStyle {
   readonly version: number
   readonly isFlexible: boolean
 }
 
-const HEAD = /^\S+ (?:\d+ )?(\S+) ([\d-]+)(?: flexible ([\d-]+))?$/
-const FIELD =
+const MESSAGE_LINE = /^\S+ (?:\d+ )?(\S+) ([\d-]+)(?: flexible ([\d-]+))?$/
+const FIELD_LINE =
   /^( +)(\S+) (\[\])?([a-z]\w*)(?: (\d[\d-]*))?( nullable(?: (\d[\d-]*))?)?(?: tag (\d+))?(?: default (\S+))?(?: ignorable)?$/
 const INTEGER_BYTES: Readonly<Record<string, number>> = { int8: 1, int16: 2, uint16: 2, int32: 4, uint32: 4, int64: 8 }
 const TEXTS = ['', 'a', 'orders', 'Grüße 🙂', 'x'.repeat(126), 'y'.repeat(127), 'z'.repeat(300)]
-const HUGE = [2 ** 31, 2 ** 53 - 1, 1 - 2 ** 53, -(2 ** 32), Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
+const HUGE_INTEGERS = [
+  2 ** 31,
+  2 ** 53 - 1,
+  1 - 2 ** 53,
+  -(2 ** 32),
+  Number.POSITIVE_INFINITY,
+  Number.NEGATIVE_INFINITY,
+]
 /** Sizes on both sides of the writer's copy threshold. */
 const BYTE_COUNTS = [0, 1, 200, 3000]
 const ITEM_COUNT_END = 4
@@ -48,45 +55,46 @@ const ITEM_COUNT_END = 4
 export function readSchemas(): Schema[] {
   const text = readFileSync(new URL('../../schema/messages.txt', import.meta.url), 'utf8')
   const schemas: Schema[] = []
-  let open: { readonly versions: Range; readonly fields: Field[] }[] = []
+  let enclosing: { readonly versions: Range; readonly fields: Field[] }[] = []
   for (const line of text.split('\n').filter((each) => /^[^#]/.test(each))) {
-    const head = HEAD.exec(line)
+    const head = MESSAGE_LINE.exec(line)
     if (head !== null) {
       const [, name = '', versions = '', flexible] = head
       const schema = { name, versions: rangeOf(versions), flexible: flexible ? rangeOf(flexible) : null, fields: [] }
       schemas.push(schema)
-      open = [schema]
+      enclosing = [schema]
       continue
     }
     const [, indent = '', name = '', list, type = '', versions, nullable, nullableVersions, tag, value] =
-      FIELD.exec(line) ?? []
-    const parent = open[indent.length / 2 - 1]
+      FIELD_LINE.exec(line) ?? []
+    const parent = enclosing[indent.length / 2 - 1]
     if (parent === undefined) throw new Error(`not understood: ${line}`)
-    const own = versions === undefined ? parent.versions : rangeOf(versions)
+    const fieldVersions = versions === undefined ? parent.versions : rangeOf(versions)
     const field = {
       name,
       type,
       isList: list !== undefined,
-      versions: own,
+      versions: fieldVersions,
       fields: [],
-      nullable: nullable === undefined ? null : nullableVersions === undefined ? own : rangeOf(nullableVersions),
+      nullable:
+        nullable === undefined ? null : nullableVersions === undefined ? fieldVersions : rangeOf(nullableVersions),
       tag: tag === undefined ? null : Number(tag),
       default: value ?? null,
     }
     parent.fields.push(field)
-    open[indent.length / 2] = field
+    enclosing[indent.length / 2] = field
   }
   return schemas
 }
 
-/** Fields that the version does not have get their defaults, as a reader gives them. */
+/** Generates a random message. Fields that the version lacks get their defaults, as they do when it is decoded. */
 export function randomMessage(fields: readonly Field[], version: number, random: Random): Struct {
   const valueFor = (field: Field) =>
     isWithin(field.versions, version) ? randomValue(field, version, random) : defaultOf(field)
   return Object.fromEntries(fields.map((field) => [field.name, valueFor(field)]))
 }
 
-/** @param unknownTag bytes of a tagged field that no version has, for the end of each structure. */
+/** @param unknownTag if given, each structure ends with an unknown tagged field that contains these bytes. */
 export function encodeMessage(
   { fields, flexible }: Schema,
   version: number,
@@ -98,7 +106,7 @@ export function encodeMessage(
 }
 
 /** Finds arrays whose items can be encoded in zero bytes, for which a reader could not bound the item count. */
-export function emptyItems({ fields, flexible, versions }: Schema): string[] {
+export function findZeroSizeItems({ fields, flexible, versions }: Schema): string[] {
   const found: string[] = []
   const visit = (all: readonly Field[], version: number): void => {
     for (const field of all.filter((each) => isWithin(each.versions, version))) {
@@ -123,7 +131,7 @@ function randomItem({ type, fields }: Field, version: number, random: Random): u
   const oneOf = <Item>(items: readonly Item[]): Item => items[random(items.length)] as Item
   const size = INTEGER_BYTES[type]
   if (size !== undefined) {
-    if (size === 8 && random(3) === 0) return oneOf(HUGE)
+    if (size === 8 && random(3) === 0) return oneOf(HUGE_INTEGERS)
     const value = random(2 ** Math.min(8 * size, 48))
     return type.startsWith('u') ? value : value - 2 ** (Math.min(8 * size, 48) - 1)
   }
@@ -146,7 +154,7 @@ function defaultOf({ type, isList, default: value, fields }: Field): unknown {
   return value === '9223372036854775807' ? Number.POSITIVE_INFINITY : Number(value ?? 0)
 }
 
-function encodeStruct(fields: readonly Field[], struct: Struct, style: Style, unknownTag?: Buffer): Buffer {
+function encodeStruct(fields: readonly Field[], struct: Struct, style: EncodingStyle, unknownTag?: Buffer): Buffer {
   const present = fields.filter(({ versions }) => isWithin(versions, style.version))
   const encode = (field: Field) => encodeValue(field, struct[field.name], style, unknownTag)
   const plain = present.filter(({ tag }) => tag === null).map(encode)
@@ -160,7 +168,7 @@ function encodeStruct(fields: readonly Field[], struct: Struct, style: Style, un
   return Buffer.concat([...plain, uvarint(tagged.length), ...tags])
 }
 
-function encodeValue(field: Field, value: unknown, style: Style, unknownTag?: Buffer): Buffer {
+function encodeValue(field: Field, value: unknown, style: EncodingStyle, unknownTag?: Buffer): Buffer {
   const { isFlexible } = style
   const lengthOf = (length: number, size: 2 | 4) => (isFlexible ? uvarint(length + 1) : integer(length, size))
   if (field.isList) {
@@ -173,9 +181,9 @@ function encodeValue(field: Field, value: unknown, style: Style, unknownTag?: Bu
     ])
   }
   if (field.type === 'struct') {
-    const mark = field.nullable === null || field.tag !== null ? [] : [integer(value === null ? -1 : 1, 1)]
+    const nullMarker = field.nullable === null || field.tag !== null ? [] : [integer(value === null ? -1 : 1, 1)]
     return Buffer.concat(
-      value === null ? mark : [...mark, encodeStruct(field.fields, value as Struct, style, unknownTag)],
+      value === null ? nullMarker : [...nullMarker, encodeStruct(field.fields, value as Struct, style, unknownTag)],
     )
   }
   if (field.type === 'string') {
@@ -197,7 +205,7 @@ function encodeFixed(type: string, value: unknown): Buffer {
   return bytes
 }
 
-/** In big endian; negative numbers as their complement. */
+/** Encodes an integer of `size` bytes in big-endian two's complement. */
 function integer(value: number, size: number): Buffer {
   const limit = 2n ** 63n
   const exact = Number.isFinite(value) ? BigInt(value) : value > 0 ? limit - 1n : -limit

@@ -51,7 +51,7 @@ export function readRequest<Request>(
   return message
 }
 
-/** @returns the whole frame in pieces; large bytes of the response are not copied. */
+/** Encodes a response frame as a list of byte arrays. Large `bytes` fields of the message are not copied. */
 export function encodeResponse<Response>(
   { key, name, response }: Pick<Api<unknown, Response>, 'key' | 'name' | 'response'>,
   version: number,
@@ -85,7 +85,7 @@ export function encodeRequest<Request>(
   return withSize(writer)
 }
 
-/** @param frame without its size. Errors: KafkaMessageError. */
+/** Decodes a response frame that is given without its size prefix. Errors: KafkaMessageError. */
 export function decodeResponse<Response>(
   { key, name, response }: Pick<Api<unknown, Response>, 'key' | 'name' | 'response'>,
   version: number,

@@ -21,13 +21,13 @@ export class KafkaReader {
   isFlexible = false
   readonly #bytes: Buffer
   #position: number
-  #itemsLeft: number
+  #remainingItemCount: number
   #tagEnd = 0
 
   constructor(bytes: Buffer, position = 0, itemsMax: number = ITEMS_MAX) {
     this.#bytes = bytes
     this.#position = position
-    this.#itemsLeft = itemsMax
+    this.#remainingItemCount = itemsMax
   }
 
   get position(): number {
@@ -44,48 +44,48 @@ export class KafkaReader {
   }
 
   bool(): boolean {
-    return this.#bytes[this.#take(1)] !== 0
+    return this.#bytes[this.#consume(1)] !== 0
   }
 
   int8(): number {
-    return this.#bytes.readInt8(this.#take(1))
+    return this.#bytes.readInt8(this.#consume(1))
   }
 
   int16(): number {
-    return this.#bytes.readInt16BE(this.#take(2))
+    return this.#bytes.readInt16BE(this.#consume(2))
   }
 
   uint16(): number {
-    return this.#bytes.readUInt16BE(this.#take(2))
+    return this.#bytes.readUInt16BE(this.#consume(2))
   }
 
   int32(): number {
-    return this.#bytes.readInt32BE(this.#take(4))
+    return this.#bytes.readInt32BE(this.#consume(4))
   }
 
   uint32(): number {
-    return this.#bytes.readUInt32BE(this.#take(4))
+    return this.#bytes.readUInt32BE(this.#consume(4))
   }
 
   int64(): number {
-    const at = this.#take(8)
+    const at = this.#consume(8)
     const value = this.#bytes.readInt32BE(at) * 2 ** 32 + this.#bytes.readUInt32BE(at + 4)
     return Number.isSafeInteger(value) ? value : this.#hugeInt64(at)
   }
 
   float64(): number {
-    return this.#bytes.readDoubleBE(this.#take(8))
+    return this.#bytes.readDoubleBE(this.#consume(8))
   }
 
   uuid(): string {
-    const at = this.#take(16)
+    const at = this.#consume(16)
     return this.#bytes.toString('hex', at, at + 16)
   }
 
   uvarint(): number {
     let value = 0
     for (let shift = 0; shift < 35; shift += 7) {
-      const byte = this.#bytes[this.#take(1)] as number
+      const byte = this.#bytes[this.#consume(1)] as number
       value += (byte & 0x7f) * 2 ** shift
       if (byte < 0x80) {
         if (value > 0xffffffff) break
@@ -101,13 +101,13 @@ export class KafkaReader {
 
   nullableString(): string | null {
     const length = this.isFlexible ? this.uvarint() - 1 : this.int16()
-    return length < 0 ? this.#null(length) : this.#text(length)
+    return length < 0 ? this.#checkedNull(length) : this.#text(length)
   }
 
   /** Reads a string with a 16-bit length, even in flexible versions. */
   plainNullableString(): string | null {
     const length = this.int16()
-    return length < 0 ? this.#null(length) : this.#text(length)
+    return length < 0 ? this.#checkedNull(length) : this.#text(length)
   }
 
   bytes(): Buffer {
@@ -116,10 +116,10 @@ export class KafkaReader {
 
   nullableBytes(): Buffer | null {
     const length = this.isFlexible ? this.uvarint() - 1 : this.int32()
-    if (length < 0) return this.#null(length)
+    if (length < 0) return this.#checkedNull(length)
     // Empty values share one buffer, because a view takes far more memory than the one byte that encodes it.
     if (length === 0) return NO_BYTES
-    const at = this.#take(length)
+    const at = this.#consume(length)
     return this.#bytes.subarray(at, at + length)
   }
 
@@ -129,11 +129,11 @@ export class KafkaReader {
 
   nullableArray<Item>(read: ReadItem<Item>, version: number): Item[] | null {
     const count = this.isFlexible ? this.uvarint() - 1 : this.int32()
-    if (count < 0) return this.#null(count)
+    if (count < 0) return this.#checkedNull(count)
     // Every item takes at least one byte.
     if (count > this.bytesLeft) throw this.#error(`an array of ${count} items in ${this.bytesLeft} bytes`)
-    if (count > this.#itemsLeft) throw this.#error('the arrays of the message have too many items')
-    this.#itemsLeft -= count
+    if (count > this.#remainingItemCount) throw this.#error('the arrays of the message have too many items')
+    this.#remainingItemCount -= count
     const items: Item[] = []
     for (let index = 0; index < count; index++) items.push(read(this, version))
     return items
@@ -172,7 +172,7 @@ export class KafkaReader {
   /** Skips the tagged fields of a structure for which this release knows none. */
   skipTags(): void {
     if (!this.isFlexible) return
-    for (let left = this.uvarint(); left > 0; left--) {
+    for (let remainingTagCount = this.uvarint(); remainingTagCount > 0; remainingTagCount--) {
       this.beginTag()
       this.skipTag()
     }
@@ -180,7 +180,7 @@ export class KafkaReader {
 
   #text(length: number): string {
     if (length > STRING_BYTES_MAX) throw this.#error(`a string of ${length} bytes; the limit is ${STRING_BYTES_MAX}`)
-    const at = this.#take(length)
+    const at = this.#consume(length)
     const text = this.#bytes.toString('utf8', at, at + length)
     // Decoding replaces invalid bytes, which would make different names equal.
     if (text.includes('\ufffd') && !isUtf8(this.#bytes.subarray(at, at + length))) {
@@ -196,7 +196,7 @@ export class KafkaReader {
     throw this.#error(`${value} is outside the safe integer range`)
   }
 
-  #null(length: number): null {
+  #checkedNull(length: number): null {
     if (length < -1) throw this.#error(`invalid length ${length}`)
     return null
   }
@@ -205,7 +205,8 @@ export class KafkaReader {
     throw this.#error(`null for a non-nullable ${type}`)
   }
 
-  #take(length: number): number {
+  /** Advances over `length` bytes, and returns the position at which they start. */
+  #consume(length: number): number {
     const at = this.#position
     if (length > this.#bytes.length - at) {
       throw this.#error(`${length} bytes are needed, and ${this.#bytes.length - at} are left`)

@@ -22,7 +22,7 @@ export class KafkaWriter {
   #start = 0
   readonly #pieces: Uint8Array[] = []
   #piecesLength = 0
-  #openTags = 0
+  #taggedFieldDepth = 0
 
   /** Bytes written so far. */
   get length(): number {
@@ -96,9 +96,9 @@ export class KafkaWriter {
 
   /** @param value at most 32 bits. */
   uvarint(value: number): void {
-    let left = value
-    for (; left >= 0x80; left = Math.floor(left / 0x80)) this.#byte((left % 0x80) + 0x80)
-    this.#byte(left)
+    let remaining = value
+    for (; remaining >= 0x80; remaining = Math.floor(remaining / 0x80)) this.#byte((remaining % 0x80) + 0x80)
+    this.#byte(remaining)
   }
 
   string(value: string | null): void {
@@ -112,16 +112,16 @@ export class KafkaWriter {
 
   bytes(value: Pieces | null): void {
     if (value === null) {
-      this.#length(-1)
+      this.#writeLength(-1)
       return
     }
     const pieces = value instanceof Uint8Array ? [value] : value
-    this.#length(pieces.reduce((sum, { length }) => sum + length, 0))
+    this.#writeLength(pieces.reduce((sum, { length }) => sum + length, 0))
     for (const piece of pieces) this.#append(piece)
   }
 
   array<Item>(items: readonly Item[] | null, version: number, write: WriteItem<Item>): void {
-    this.#length(items === null ? -1 : items.length)
+    this.#writeLength(items === null ? -1 : items.length)
     if (items !== null) for (const item of items) write(this, version, item)
   }
 
@@ -134,22 +134,22 @@ export class KafkaWriter {
   tagged<Value>(tag: number, value: Value, version: number, write: WriteItem<Value>): void {
     this.uvarint(tag)
     const start = this.#position - this.#start
-    this.#openTags++
+    this.#taggedFieldDepth++
     write(this, version, value)
-    this.#openTags--
+    this.#taggedFieldDepth--
     const content = Buffer.from(this.#buffer.subarray(this.#start + start, this.#position))
     this.#position = this.#start + start
     this.uvarint(content.length)
     this.#copy(content)
   }
 
-  #length(length: number): void {
+  #writeLength(length: number): void {
     if (this.isFlexible) this.uvarint(length + 1)
     else this.int32(length)
   }
 
   #append(bytes: Uint8Array): void {
-    if (bytes.length <= COPIED_BYTES_MAX || this.#openTags > 0) {
+    if (bytes.length <= COPIED_BYTES_MAX || this.#taggedFieldDepth > 0) {
       this.#copy(bytes)
       return
     }
@@ -201,9 +201,9 @@ export class KafkaWriter {
     this.#buffer.copy(grown, 0, this.#start, at)
     this.#buffer = grown
     this.#position = end - this.#start
-    const moved = at - this.#start
+    const newPosition = at - this.#start
     this.#start = 0
-    return moved
+    return newPosition
   }
 }
 

@@ -11,7 +11,7 @@ const MIN_MATCH_BYTES = 4
 const LAST_LITERAL_BYTES = 5
 const MATCH_SAFE_BYTES = 12
 
-/** `source` is at most 64 KiB, because match offsets have 16 bits. The result may be longer than the input. */
+/** Compresses one block of at most 64 KiB, as match offsets have 16 bits. The result may be longer than the input. */
 export function compressLz4Block(source: Buffer): Buffer {
   const target = Buffer.allocUnsafe(source.length + Math.ceil(source.length / 255) + 16)
   const table = new Uint16Array(1 << HASH_BITS)
@@ -32,7 +32,7 @@ export function compressLz4Block(source: Buffer): Buffer {
     const length = matchLength(source, candidate, at)
     to = emitLiterals(source, literalStart, at, target, to, length - MIN_MATCH_BYTES)
     to = target.writeUInt16LE(at - candidate, to)
-    to = emitLengthRest(target, to, length - MIN_MATCH_BYTES)
+    to = emitLengthExtension(target, to, length - MIN_MATCH_BYTES)
     at += length
     literalStart = at
     misses = 0
@@ -115,17 +115,17 @@ function emitLiterals(
   end: number,
   target: Buffer,
   to: number,
-  matchRest: number,
+  extraMatchLength: number,
 ): number {
   const literals = end - start
-  target[to] = (Math.min(literals, 15) << 4) | Math.min(matchRest, 15)
-  const at = emitLengthRest(target, to + 1, literals)
+  target[to] = (Math.min(literals, 15) << 4) | Math.min(extraMatchLength, 15)
+  const at = emitLengthExtension(target, to + 1, literals)
   source.copy(target, at, start, end)
   return at + literals
 }
 
 /** Writes the length bytes that follow a token nibble of 15. */
-function emitLengthRest(target: Buffer, to: number, length: number): number {
+function emitLengthExtension(target: Buffer, to: number, length: number): number {
   if (length < 15) return to
   let at = to
   let rest = length - 15

@@ -85,7 +85,7 @@ function expandInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer 
   return output === null ? null : checkLz4Content(output, frame)
 }
 
-/** @param singleBlockBytesMax sections up to this size are one block. */
+/** @param singleBlockBytesMax input up to this size is compressed as a single block. */
 function lz4CodecOf(singleBlockBytesMax: number, raw: RawBlocks): Lz4Codec {
   const blocksOf = (input: Buffer): Buffer[] =>
     input.length > 0 && input.length <= singleBlockBytesMax ? [input] : chunksOf(input)
@@ -141,13 +141,16 @@ function nativeBlocks(lz4: NativeLz4): RawBlocks {
   return {
     compressSync: (chunk) => lz4.compressSync(chunk).subarray(SIZE_PREFIX_BYTES),
     compress: async (chunk) => (await lz4.compress(chunk)).subarray(SIZE_PREFIX_BYTES),
-    expandSync: (block, sizeMax) => lz4.uncompressSync(withSize(block, sizeMax, scratch)),
-    expand: (block, sizeMax) => lz4.uncompress(withSize(block, sizeMax)),
+    expandSync: (block, sizeMax) => lz4.uncompressSync(withSizePrefix(block, sizeMax, scratch)),
+    expand: (block, sizeMax) => lz4.uncompress(withSizePrefix(block, sizeMax)),
   }
 }
 
-/** @param scratch used if it is large enough; the result is then valid until the next call. */
-function withSize(block: Buffer, sizeMax: number, scratch?: Buffer): Buffer {
+/**
+ * Copies a block behind the size prefix that the native package expects.
+ * @param scratch used if it is large enough; the result is then valid until the next call.
+ */
+function withSizePrefix(block: Buffer, sizeMax: number, scratch?: Buffer): Buffer {
   const sizeBytes = SIZE_PREFIX_BYTES + block.length
   const fits = scratch !== undefined && sizeBytes <= scratch.length
   const prefixed = fits ? scratch.subarray(0, sizeBytes) : Buffer.allocUnsafe(sizeBytes)

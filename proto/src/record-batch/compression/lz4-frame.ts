@@ -1,8 +1,8 @@
 /**
  * The LZ4 frame around blocks: `magic, FLG, BD, [content size], HC, blocks, end mark, [content checksum]`.
  *
- * It is parsed completely before any block is decompressed, so a malformed frame costs nothing. Exactly one frame fills
- * the section; dictionaries are refused. Source: lz4/lz4 doc/lz4_Frame_format.md; Kafka Lz4BlockInputStream.
+ * It is parsed completely before any block is decompressed, so a malformed frame costs nothing. The input must be
+ * exactly one frame; dictionaries are rejected. Source: lz4/lz4 doc/lz4_Frame_format.md; Kafka Lz4BlockInputStream.
  */
 import { CorruptMessageError } from '../corrupt-message-error.ts'
 import { expandLz4Block } from './lz4-block.ts'
@@ -50,10 +50,10 @@ export function frameLz4Blocks(chunks: readonly Buffer[], blocks: readonly Buffe
   const parts: Buffer[] = [headerOf(chunks)]
   for (const [index, chunk] of chunks.entries()) {
     const block = blocks[index]!
-    const stored = block.length >= chunk.length
+    const isStoredUncompressed = block.length >= chunk.length
     const size = Buffer.allocUnsafe(4)
-    size.writeUInt32LE(stored ? (chunk.length | UNCOMPRESSED_BIT) >>> 0 : block.length)
-    parts.push(size, stored ? chunk : block)
+    size.writeUInt32LE(isStoredUncompressed ? (chunk.length | UNCOMPRESSED_BIT) >>> 0 : block.length)
+    parts.push(size, isStoredUncompressed ? chunk : block)
   }
   parts.push(END_MARK)
   return Buffer.concat(parts)
@@ -89,7 +89,7 @@ export function parseLz4Frame(input: Buffer): Lz4Frame {
   }
 }
 
-/** Errors: CORRUPT_MESSAGE for output beyond `maxBytes`. */
+/** Decompresses a frame's blocks in order, in JavaScript. Errors: CORRUPT_MESSAGE for output beyond `maxBytes`. */
 export function expandLz4Frame(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer {
   const output = Buffer.allocUnsafe(Math.min(frame.outputBytesMax, maxBytes))
   let to = 0

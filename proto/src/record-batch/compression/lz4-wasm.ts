@@ -35,7 +35,7 @@ export class WasmLz4 {
     this.#memory = Buffer.from(exports.memory.buffer)
   }
 
-  /** Null if the frame is too large for the memory, has a malformed block, or holds more than `maxBytes`. */
+  /** Decompresses a frame. Returns null if it does not fit the memory, has a malformed block or exceeds `maxBytes`. */
   expand(input: Buffer, frame: Lz4Frame, maxBytes: number): Buffer | null {
     const memory = this.#memory
     const outputStart = input.length

@@ -10,7 +10,7 @@ const EXPANSION_MAX = 22
 const HASH_BITS = 14
 const MIN_MATCH_BYTES = 4
 
-/** `source` is at most 64 KiB, because match offsets have 16 bits. */
+/** Compresses one block. `source` is at most 64 KiB, because match offsets have 16 bits. */
 export function compressSnappyBlock(source: Buffer): Buffer {
   const target = Buffer.allocUnsafe(32 + source.length + Math.ceil(source.length / 6))
   const table = new Uint16Array(1 << HASH_BITS)
@@ -82,18 +82,18 @@ function matchLength(source: Buffer, candidate: number, at: number): number {
 }
 
 function emitLiteral(source: Buffer, start: number, end: number, target: Buffer, to: number): number {
-  const last = end - start - 1
-  if (last < 0) return to
+  const lengthMinusOne = end - start - 1
+  if (lengthMinusOne < 0) return to
   let at = to
-  if (last < 60) {
-    target[at++] = last << 2
-  } else if (last < 256) {
+  if (lengthMinusOne < 60) {
+    target[at++] = lengthMinusOne << 2
+  } else if (lengthMinusOne < 256) {
     target[at++] = 60 << 2
-    target[at++] = last
+    target[at++] = lengthMinusOne
   } else {
     target[at++] = 61 << 2
-    target[at++] = last & 0xff
-    target[at++] = last >>> 8
+    target[at++] = lengthMinusOne & 0xff
+    target[at++] = lengthMinusOne >>> 8
   }
   source.copy(target, at, start, end)
   return at + end - start

@@ -52,7 +52,7 @@ export const nativeSnappyCodec: () => BlockCodec | null = onFirstCall(() => {
 export const snappyCodec = (): BlockCodec => nativeSnappyCodec() ?? jsSnappyCodec
 
 function snappyCodecOf(raw: RawBlocks): BlockCodec {
-  const compressSync = (input: Buffer): Buffer => frame(chunksOf(input).map(raw.compressSync))
+  const compressSync = (input: Buffer): Buffer => frameBlocks(chunksOf(input).map(raw.compressSync))
   const expandSync = (blocks: readonly SnappyBlock[]): Buffer => {
     try {
       return joinParts(blocks.map(({ bytes, sizeBytes }) => raw.expandSync(bytes, sizeBytes)))
@@ -65,7 +65,7 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
     decompressSync: (input, maxBytes) => expandSync(findBlocks(input, maxBytes)),
     async compress(input) {
       if (input.length <= SYNC_BYTES_MAX) return compressSync(input)
-      return frame(await Promise.all(chunksOf(input).map(raw.compress)))
+      return frameBlocks(await Promise.all(chunksOf(input).map(raw.compress)))
     },
     async decompress(input, maxBytes) {
       const blocks = findBlocks(input, maxBytes)
@@ -81,7 +81,8 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
 }
 
 /**
- * Sets `copyOutputData`. Without it, each result is an external buffer, which costs six times as much as compressing.
+ * Adapts the native package. It sets `copyOutputData`, because otherwise each result is an external buffer, which costs
+ * six times as much as compressing.
  */
 function nativeBlocks(snappy: NativeSnappy): RawBlocks {
   const compressOptions = { copyOutputData: true } as const
@@ -94,7 +95,7 @@ function nativeBlocks(snappy: NativeSnappy): RawBlocks {
   }
 }
 
-function frame(blocks: readonly Buffer[]): Buffer {
+function frameBlocks(blocks: readonly Buffer[]): Buffer {
   const total = blocks.reduce((sum, block) => sum + 4 + block.length, XERIAL_HEADER.length)
   const output = Buffer.allocUnsafe(total)
   let to = XERIAL_HEADER.copy(output)
@@ -109,7 +110,7 @@ function findBlocks(input: Buffer, maxBytes: number): SnappyBlock[] {
   if (!input.subarray(0, XERIAL_MAGIC.length).equals(XERIAL_MAGIC)) return [blockAt(input, 0, input.length, maxBytes)]
   if (input.length < XERIAL_HEADER.length) throw new CorruptMessageError('snappy header is cut short', input.length)
   const blocks: SnappyBlock[] = []
-  let left = maxBytes
+  let remainingOutputBytes = maxBytes
   let at = XERIAL_HEADER.length
   while (at < input.length) {
     const start = at + 4
@@ -117,9 +118,9 @@ function findBlocks(input: Buffer, maxBytes: number): SnappyBlock[] {
     if (length < 0 || length > input.length - start) {
       throw new CorruptMessageError(`snappy block of ${length} bytes is cut short`, at)
     }
-    const block = blockAt(input, start, start + length, left)
+    const block = blockAt(input, start, start + length, remainingOutputBytes)
     blocks.push(block)
-    left -= block.sizeBytes
+    remainingOutputBytes -= block.sizeBytes
     at = start + length
   }
   return blocks

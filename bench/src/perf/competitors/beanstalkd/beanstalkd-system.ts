@@ -1,14 +1,15 @@
 /**
  * Beanstalkd, a work queue, with its log on disk.
  *
- * Durability (beanstalkd(1), `-f 0`): every write of the log is synced before the response (D2).
+ * Durability (beanstalkd(1), `-f 0`): every write of the log is synced before the response. That is durability
+ * class D2: one replica, fsynced.
  */
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
 import type { StartOptions, SystemKind } from '../../systems/system.ts'
 import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { Recipe } from '../install.ts'
-import { findInstallation, printedVersion } from '../installed.ts'
+import { findInstallation, readServerVersion } from '../installed.ts'
 import type { ServerGroup } from '../server-group.ts'
 
 const SERVER = 'beanstalkd'
@@ -25,7 +26,7 @@ export const beanstalkdSystem: SystemKind = {
   classes: ['D2'],
   clients: ['beanstalkd'],
   recipe,
-  installation: () => findInstallation('beanstalkd', {}, () => printedVersion(SERVER, '-v', /^\S+ (\S+)/)),
+  installation: () => findInstallation('beanstalkd', {}, () => readServerVersion(SERVER, '-v', /^\S+ (\S+)/)),
   start: (options) => startCompetitor('beanstalkd', options, startBeanstalkd),
 }
 
@@ -33,6 +34,6 @@ async function startBeanstalkd(servers: ServerGroup, { directory }: StartOptions
   const [port] = (await freePorts(1)) as [number]
   const args = ['-l', '127.0.0.1', '-p', port, '-b', directory, '-f', 0, '-z', JOB_BYTES_MAX].map(String)
   await servers.start({ [SERVER]: { command: SERVER, args, directory, logPath: join(directory, 'server.log'), port } })
-  // A tube is created by its first use.
+  // There is no topic to create, because Beanstalkd creates a tube (its term for a queue) on first use.
   return { address: `127.0.0.1:${port}`, settings: { syncMs: 0 }, createTopic: async () => {} }
 }

@@ -9,7 +9,7 @@ import { COMPETITORS_DIRECTORY } from '../install-directory.ts'
 import { CLIENT_FLAGS, javaArgs, writeLogConfiguration } from './jvm.ts'
 import { KAFKA_CLASS_PATH, PYTHON_PACKAGES_DIRECTORY } from './kafka-recipe.ts'
 
-/** Client libraries of Kafka's protocol that are not for Node. */
+/** Kafka client libraries for other languages, which run as separate programs. */
 export type ClientProgram = 'java' | 'librdkafka'
 
 export interface ProgramCommand {
@@ -29,24 +29,24 @@ export async function programCommand(program: ClientProgram, name: string): Prom
     const env = { PYTHONPATH: PYTHON_PACKAGES_DIRECTORY, PYTHONDONTWRITEBYTECODE: '1' }
     return { command: ['python3', join(SOURCES_DIRECTORY, `kafka_${name}.py`)], env }
   }
-  const classes = await compiledClasses()
+  const classes = await ensureCompiled()
   const mainClass = `Kafka${name[0]!.toUpperCase()}${name.slice(1)}`
   return { command: ['java', ...javaArgs(classes, CLIENT_FLAGS, mainClass, [], classes)], env: {} }
 }
 
-/** @returns the class directory for this version of the sources, with their logging configuration */
-async function compiledClasses(): Promise<string> {
+/** Compiles the Java sources unless they are cached. Returns the directory of the classes and the log configuration. */
+async function ensureCompiled(): Promise<string> {
   const names = (await readdir(SOURCES_DIRECTORY)).filter((name) => name.endsWith('.java')).sort()
   const hash = createHash('sha256').update(KAFKA_CLASS_PATH)
   for (const name of names) hash.update(await readFile(join(SOURCES_DIRECTORY, name)))
   const directory = join(COMPETITORS_DIRECTORY, 'kafka/drivers', hash.digest('hex').slice(0, 16))
   if (existsSync(directory)) return directory
-  const unfinished = `${directory}.${process.pid}`
-  await mkdir(unfinished, { recursive: true })
+  const temporaryDirectory = `${directory}.${process.pid}`
+  await mkdir(temporaryDirectory, { recursive: true })
   const sources = names.map((name) => join(SOURCES_DIRECTORY, name))
-  await promisify(execFile)('javac', ['-proc:none', '-cp', KAFKA_CLASS_PATH, '-d', unfinished, ...sources])
-  await writeLogConfiguration(unfinished)
+  await promisify(execFile)('javac', ['-proc:none', '-cp', KAFKA_CLASS_PATH, '-d', temporaryDirectory, ...sources])
+  await writeLogConfiguration(temporaryDirectory)
   // The rename fails if another process has compiled the same sources first.
-  await rename(unfinished, directory).catch(() => rm(unfinished, { recursive: true }))
+  await rename(temporaryDirectory, directory).catch(() => rm(temporaryDirectory, { recursive: true }))
   return directory
 }

@@ -1,4 +1,4 @@
-/** Flags and logging of Kafka's programs, as in its own start scripts, but with warnings only. */
+/** JVM flags and logging for Kafka's programs. They follow Kafka's start scripts, but the log level is `warn`. */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
@@ -20,15 +20,18 @@ export const BROKER_FLAGS = [
 ]
 
 /**
- * Flags for loads. With the 512 MB heap and short pause target of Kafka's own tools, GC stops the client for a third of
- * its time with small records, which would dominate the measurement.
+ * Flags for the load clients. With small records, the 512 MB heap and short pause target of Kafka's own tools make a
+ * client spend a third of its time in GC pauses, which would dominate the measurement.
  */
 export const CLIENT_FLAGS = ['-Xms2G', '-Xmx2G', '-Xmn1G', '-XX:+UseParallelGC']
 
 /** Flags for short-lived programs, which gain nothing from the optimizing compiler. */
 const SHORT_RUN_FLAGS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
-/** Producers log a warning for each retry, and back-to-back transactions cause thousands. */
+/**
+ * The Log4j configuration. The producer's sender logs only errors, because it warns about each retry, and back-to-back
+ * transactions cause thousands of retries.
+ */
 const LOG_CONFIGURATION = `rootLogger.level=warn
 rootLogger.appenderRef.console.ref=console
 appender.console.type=Console
@@ -41,7 +44,7 @@ logger.sender.level=error
 `
 
 /**
- * Arguments of `java` that run a class of Kafka, or one that uses it.
+ * Returns the `java` arguments that run a main class with Kafka's jars on the class path.
  *
  * @param directory the directory that was passed to {@link writeLogConfiguration}
  * @param classes an additional directory for the class path
@@ -60,13 +63,13 @@ function commonArgs(directory: string, classes?: string): string[] {
   const archive = existsSync(KAFKA_CLASS_ARCHIVE) ? [`-XX:SharedArchiveFile=${KAFKA_CLASS_ARCHIVE}`] : []
   // The archive is used only if the class path begins with the one it was created with.
   const classPath = classes === undefined ? KAFKA_CLASS_PATH : `${KAFKA_CLASS_PATH}:${classes}`
-  return [...archive, `-Dlog4j2.configurationFile=${join(directory, LOG_FILE)}`, '-cp', classPath]
+  return [...archive, `-Dlog4j2.configurationFile=${join(directory, LOG_CONFIGURATION_FILE)}`, '-cp', classPath]
 }
 
-const LOG_FILE = 'log4j2.properties'
+const LOG_CONFIGURATION_FILE = 'log4j2.properties'
 
 export async function writeLogConfiguration(directory: string): Promise<void> {
-  await writeFile(join(directory, LOG_FILE), LOG_CONFIGURATION)
+  await writeFile(join(directory, LOG_CONFIGURATION_FILE), LOG_CONFIGURATION)
 }
 
 /** Runs a short-lived Java class. Rejects with its error output. */

@@ -1,7 +1,7 @@
 /** Administration of a Kafka cluster, through the admin client of `@platformatic/kafka`. */
 import { readFile } from 'node:fs/promises'
 import { firstLeader } from '../../../first-leader.ts'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { importCompetitorPackage } from '../install-directory.ts'
 
 interface Partition {
@@ -49,7 +49,7 @@ export class KafkaAdmin {
 
   /** Resolves when the cluster has `count` brokers; rejects after a minute. */
   async waitForBrokers(count: number): Promise<void> {
-    await retried(async () => {
+    await withRetries(async () => {
       const { brokers } = await this.#withAdmin((admin) => admin.metadata({ topics: [], forceUpdate: true }))
       if (brokers.size !== count) throw new Error(`Kafka has ${brokers.size} of ${count} brokers`)
     })
@@ -65,13 +65,14 @@ export class KafkaAdmin {
       count = Math.min(partitionCount, count + PARTITIONS_PER_REQUEST_MAX)
       await this.#withAdmin((admin) => admin.createPartitions({ topics: [{ name, count }] }))
     }
-    await retried(async () => {
-      const ledCount = (await this.#partitionsOf(name)).filter(({ leader }) => leader !== NO_LEADER).length
-      if (ledCount !== partitionCount) throw new Error(`${ledCount} of ${partitionCount} partitions have a leader`)
+    await withRetries(async () => {
+      const withLeaderCount = (await this.#partitionsOf(name)).filter(({ leader }) => leader !== NO_LEADER).length
+      if (withLeaderCount !== partitionCount)
+        throw new Error(`${withLeaderCount} of ${partitionCount} partitions have a leader`)
     })
   }
 
-  /** Node that leads partition 0. */
+  /** Returns the id of the broker that leads partition 0. */
   leaderOf(topic: string): Promise<number> {
     return firstLeader(topic, () => this.leadersOf(topic))
   }
@@ -86,7 +87,7 @@ export class KafkaAdmin {
   }
 
   async waitForReplicas(topic: string): Promise<void> {
-    await retried(async () => {
+    await withRetries(async () => {
       const partitions = await this.#partitionsOf(topic)
       const isInSync = partitions.every(({ isr, replicas }) => isr.length === replicas.length)
       if (partitions.length === 0 || !isInSync) throw new Error(`not every replica of ${topic} is in sync`)

@@ -1,4 +1,4 @@
-/** Loads through the client libraries of Kafka's protocol, against any server that speaks it. */
+/** Runs benchmark loads with Kafka client libraries, against any server that implements the Kafka protocol. */
 import type { ClientName } from '../../clients/load-client.ts'
 import type { LoadResult } from '../../load/job.ts'
 import { runLoad } from '../../load/load-process.ts'
@@ -35,7 +35,7 @@ export function usesTls(name: string): boolean {
 /** `kafkajs` sets timers with negative delays, and Node 24 warns about them in every process. */
 const NODE_FLAGS = ['--disable-warning=TimeoutNegativeWarning']
 
-/** Null for a load that the client does not support. Rejects when a record is missing, repeated or out of order. */
+/** Returns null if the client does not support the load. Rejects if a record is missing, repeated or out of order. */
 export async function runKafkaLoad(
   name: KafkaClient,
   load: SystemLoad,

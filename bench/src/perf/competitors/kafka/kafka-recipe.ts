@@ -9,10 +9,10 @@ import { type KafkaNode, nodeProperties, renderProperties } from './node-propert
 const KAFKA_VERSION = '4.4.0'
 const LOG4J_VERSION = '2.25.1'
 const CLIENT_PACKAGES = { kafkajs: '2.2.4', '@platformatic/kafka': '2.12.1' }
-/** The package bundles librdkafka of the same version. */
+/** The Python client, which bundles librdkafka of the same version. */
 const PYTHON_PACKAGE = 'confluent-kafka==2.16.0'
 
-/** Kafka's jars and all that they need; for `java -cp`. */
+/** The class path of Kafka's jars and their dependencies. */
 export const KAFKA_CLASS_PATH = join(COMPETITORS_DIRECTORY, 'kafka/libs/*')
 
 /** Directory of the Python packages, used as PYTHONPATH. */
@@ -22,7 +22,7 @@ export const PYTHON_PACKAGES_DIRECTORY = join(COMPETITORS_DIRECTORY, 'python')
 export const KAFKA_CLASS_ARCHIVE = join(COMPETITORS_DIRECTORY, 'kafka/classes.jsa')
 
 /** A node that runs only so that the JVM writes the class archive on exit. */
-const ARCHIVED_NODE: KafkaNode = {
+const ARCHIVING_NODE: KafkaNode = {
   id: 1,
   brokerPort: 39091,
   controllerPort: 39092,
@@ -30,7 +30,7 @@ const ARCHIVED_NODE: KafkaNode = {
 }
 const ARCHIVE_SECONDS = 30
 const JAVA = `java -cp '${KAFKA_CLASS_PATH}'`
-const CONFIGURATION = 'kafka/archive.properties'
+const ARCHIVING_CONFIG_PATH = 'kafka/archive.properties'
 
 /** Adds Log4j, which is part of Kafka's distribution but not of its Maven artifacts. */
 const POM = `<project>
@@ -59,14 +59,14 @@ const packages = Object.entries(CLIENT_PACKAGES).map(([name, version]) => `${nam
 export const kafkaRecipe: Recipe = {
   files: {
     'kafka/pom.xml': POM,
-    [CONFIGURATION]: renderProperties(nodeProperties(ARCHIVED_NODE, [ARCHIVED_NODE])),
+    [ARCHIVING_CONFIG_PATH]: renderProperties(nodeProperties(ARCHIVING_NODE, [ARCHIVING_NODE])),
   },
   commands: [
     'mvn -q -B -f kafka/pom.xml dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=libs',
     `npm install --prefix . --ignore-scripts --no-audit --no-fund ${packages.join(' ')}`,
-    `${JAVA} kafka.tools.StorageTool format --ignore-formatted --cluster-id=stratalog-class-archiv --config=${CONFIGURATION}`,
-    `timeout ${ARCHIVE_SECONDS} ${JAVA} -XX:ArchiveClassesAtExit=${KAFKA_CLASS_ARCHIVE} kafka.Kafka ${CONFIGURATION}; test -f ${KAFKA_CLASS_ARCHIVE}`,
-    `rm -r ${ARCHIVED_NODE.dataDirectory}`,
+    `${JAVA} kafka.tools.StorageTool format --ignore-formatted --cluster-id=stratalog-class-archiv --config=${ARCHIVING_CONFIG_PATH}`,
+    `timeout ${ARCHIVE_SECONDS} ${JAVA} -XX:ArchiveClassesAtExit=${KAFKA_CLASS_ARCHIVE} kafka.Kafka ${ARCHIVING_CONFIG_PATH}; test -f ${KAFKA_CLASS_ARCHIVE}`,
+    `rm -r ${ARCHIVING_NODE.dataDirectory}`,
     `python3 -m pip install --quiet --upgrade --target ${PYTHON_PACKAGES_DIRECTORY} ${PYTHON_PACKAGE}`,
   ],
 }

@@ -37,17 +37,17 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
     dataDirectory: join(directory, `node-${index + 1}`),
   }))
   const tls = usesTls(client) ? await writeTlsFiles(directory) : null
-  // Applies to Kafka's internal topics too, where share groups store their acknowledgements.
-  const flushes = isFsynced(options.durabilityClass) ? { 'log.flush.interval.messages': 1 } : {}
-  await formatStorage(directory, nodes, (node) => ({ ...nodeProperties(node, nodes, tls), ...flushes }))
-  const processOf = ({ dataDirectory, brokerPort }: KafkaNode) => ({
+  // This broker-wide setting also covers Kafka's internal topics, where share groups store their acknowledgements.
+  const flushSettings = isFsynced(options.durabilityClass) ? { 'log.flush.interval.messages': 1 } : {}
+  await formatStorage(directory, nodes, (node) => ({ ...nodeProperties(node, nodes, tls), ...flushSettings }))
+  const serverOptionsOf = ({ dataDirectory, brokerPort }: KafkaNode) => ({
     command: 'java',
     args: javaArgs(directory, BROKER_FLAGS, 'kafka.Kafka', [`${dataDirectory}.properties`]),
     directory,
     logPath: `${dataDirectory}.log`,
     port: brokerPort,
   })
-  await servers.start(Object.fromEntries(nodes.map((node) => [nameOf(node.id), processOf(node)])))
+  await servers.start(Object.fromEntries(nodes.map((node) => [nameOf(node.id), serverOptionsOf(node)])))
   const address = nodes.map(({ brokerPort }) => `127.0.0.1:${brokerPort}`).join(',')
   const admin = new KafkaAdmin(address, tls?.ca ?? null)
   await admin.waitForBrokers(brokerCount)
@@ -107,8 +107,8 @@ function randomId(): string {
  */
 function topicConfigs({ durabilityClass, brokerCount }: StartOptions): Record<string, string> {
   const isFlushed = isFsynced(durabilityClass)
-  const replicaCount = { 'min.insync.replicas': String(majorityOf(brokerCount)) }
-  return isFlushed ? { ...replicaCount, 'flush.messages': '1' } : replicaCount
+  const minInSyncConfig = { 'min.insync.replicas': String(majorityOf(brokerCount)) }
+  return isFlushed ? { ...minInSyncConfig, 'flush.messages': '1' } : minInSyncConfig
 }
 
 const NAME_PREFIX = 'broker '

@@ -31,7 +31,7 @@ export function nodeProperties(
 ): Record<string, string | number> {
   const voters = cluster.map(({ id, controllerPort }) => `${id}@${HOST}:${controllerPort}`)
   const replicas = Math.min(cluster.length, REPLICAS_MAX)
-  const inSync = majorityOf(replicas)
+  const minInSyncReplicas = majorityOf(replicas)
   const protocol = tls === null ? 'PLAINTEXT' : 'SSL'
   return {
     'process.roles': 'broker,controller',
@@ -45,13 +45,13 @@ export function nodeProperties(
     ...(tls === null ? {} : tlsProperties(tls)),
     'log.dirs': node.dataDirectory,
     'default.replication.factor': replicas,
-    'min.insync.replicas': inSync,
+    'min.insync.replicas': minInSyncReplicas,
     'offsets.topic.replication.factor': replicas,
     'offsets.topic.num.partitions': 8,
     'transaction.state.log.replication.factor': replicas,
-    'transaction.state.log.min.isr': inSync,
+    'transaction.state.log.min.isr': minInSyncReplicas,
     'share.coordinator.state.topic.replication.factor': replicas,
-    'share.coordinator.state.topic.min.isr': inSync,
+    'share.coordinator.state.topic.min.isr': minInSyncReplicas,
     'auto.create.topics.enable': 'false',
     'group.initial.rebalance.delay.ms': 0,
     'message.max.bytes': BATCH_BYTES_MAX,

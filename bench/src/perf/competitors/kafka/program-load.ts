@@ -19,7 +19,7 @@ import { type ClientProgram, programCommand } from './client-programs.ts'
 
 export interface ProgramLoadOptions {
   readonly address: string
-  /** Directory for the values and the latencies. */
+  /** Directory for the files that pass record values to the program and measured latencies back. */
   readonly directory: string
   readonly serverPids: Readonly<Record<string, number>>
   readonly signal: AbortSignal | undefined
@@ -42,8 +42,8 @@ const LATENCIES: Readonly<Record<ClientProgram, Readonly<Partial<Record<SystemLo
   },
   librdkafka: { produce: [], consume: [] },
 }
-const CLIENT = 'client'
-/** Uses Kafka's default linger. Without it, every second job is synced separately. */
+const CLIENT_PROCESS_NAME = 'client'
+/** Batching for queue loads, with Kafka's default linger. Without linger, every second job is synced separately. */
 const QUEUE_BATCHING: Batching = { ...DEFAULT_BATCHING, lingerMs: 5 }
 
 /** Returns null for an unsupported load. Rejects if a record is missing, repeated or out of order. */
@@ -66,21 +66,21 @@ export async function runProgramLoad(
   const target = { 'client.bootstrap.servers': address, ...(usesTls ? tlsSettings(directory) : {}) }
   const args = { ...loadArguments(load), values, latencies: prefix, ...target, ...settings }
   const { command, env } = await programCommand(program, programName)
-  const [file, ...rest] = [...command, ...Object.entries(args).map(([name, value]) => `${name}=${value}`)]
-  const child = spawn(...killedWithParent(file!, rest), {
+  const [file, ...commandArgs] = [...command, ...Object.entries(args).map(([name, value]) => `${name}=${value}`)]
+  const child = spawn(...killedWithParent(file!, commandArgs), {
     stdio: ['pipe', 'pipe', 'inherit'],
     env: { ...process.env, ...env },
     ...(signal && { signal }),
   })
   const exit = once(child, 'exit')
-  // The promise is awaited only after the last line of output.
+  // Prevents an unhandled rejection, because `exit` is awaited only after the last line of output.
   exit.catch(() => {})
-  const meter = new Meter({ ...serverPids, [CLIENT]: child.pid ?? Number.NaN })
+  const meter = new Meter({ ...serverPids, [CLIENT_PROCESS_NAME]: child.pid ?? Number.NaN })
   let result: Omit<LoadResult, 'latencies'> | null = null
   for await (const line of createInterface(child.stdout)) {
     if (line === 'measuring') meter.start()
     else if (line.startsWith('done ')) {
-      result = resultOf(line, load.valueBytes, meter.read(), child.pid)
+      result = parseResultLine(line, load.valueBytes, meter.read(), child.pid)
       // The program exits when its input is closed. It must still be running when its CPU time is read above.
       child.stdin.end()
     }
@@ -88,7 +88,7 @@ export async function runProgramLoad(
   const [status] = await exit
   if (status !== 0 || result === null) throw new Error(`${load.kind} through ${program} ended with status ${status}`)
   const latencies: Record<string, LatencySummary> = {}
-  for (const name of latencyNames) latencies[name] = await takeLatencies(`${prefix}${name}`)
+  for (const name of latencyNames) latencies[name] = await readAndDeleteLatencies(`${prefix}${name}`)
   if (isWriter) await rm(values)
   return { ...result, latencies }
 }
@@ -165,20 +165,20 @@ function tlsSettings(directory: string): Record<string, string> {
   }
 }
 
-function resultOf(
+function parseResultLine(
   line: string,
-  bytesEach: number,
+  bytesPerValue: number,
   { serverCpuSeconds }: Measured,
   pid: number | undefined,
 ): Omit<LoadResult, 'latencies'> {
   const [records = Number.NaN, writtenCount = Number.NaN, seconds = Number.NaN] = line.split(' ').slice(1).map(Number)
-  const { [CLIENT]: cpuSeconds = Number.NaN, ...servers } = serverCpuSeconds
+  const { [CLIENT_PROCESS_NAME]: cpuSeconds = Number.NaN, ...servers } = serverCpuSeconds
   const { peakRssBytes } = readProcessStats(pid ?? Number.NaN)
-  const valueBytes = records * bytesEach
+  const valueBytes = records * bytesPerValue
   return { records, writtenCount, seconds, valueBytes, cpuSeconds, peakRssBytes, serverCpuSeconds: servers }
 }
 
-async function takeLatencies(path: string): Promise<LatencySummary> {
+async function readAndDeleteLatencies(path: string): Promise<LatencySummary> {
   const bytes = await readFile(path)
   await rm(path)
   const histogram = new LatencyHistogram()

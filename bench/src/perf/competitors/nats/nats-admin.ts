@@ -1,6 +1,6 @@
 /** Administration of NATS servers, through `@nats-io/jetstream`. */
 
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { streamOf, subjectOf } from '../../clients/nats-client.ts'
 import type { SystemTopic } from '../../systems/system.ts'
 import { importCompetitorPackage } from '../install-directory.ts'
@@ -34,14 +34,14 @@ export class NatsAdmin {
       for (let partition = 0; partition < partitionCount; partition++) {
         const stream = { name: streamOf(name, partition), subjects: [subjectOf(name, partition)], ...common }
         // A cluster refuses streams until it has elected a meta leader.
-        await retried(() => streams.add(stream))
+        await withRetries(() => streams.add(stream))
       }
     })
   }
 
   /** Name of the server that leads partition 0. */
   leaderOf(topic: string): Promise<string> {
-    return retried(async () => {
+    return withRetries(async () => {
       const { leader } = await this.#clusterOf(topic)
       if (leader === undefined) throw new Error(`partition 0 of ${topic} has no leader`)
       return leader
@@ -50,7 +50,7 @@ export class NatsAdmin {
 
   /** Resolves when all replicas of partition 0 are live and caught up. */
   async untilReplicated(topic: string): Promise<void> {
-    await retried(async () => {
+    await withRetries(async () => {
       const { replicas = [] } = await this.#clusterOf(topic)
       const liveCount = replicas.filter(({ current, offline }) => current && offline !== true).length
       // The leader is not in `replicas`.
@@ -72,7 +72,7 @@ export class NatsAdmin {
     }>('@nats-io/jetstream')
     const connection = await transport.connect({ servers: this.#address.split(',') })
     try {
-      return await use(await retried(() => jetstreamManager(connection)))
+      return await use(await withRetries(() => jetstreamManager(connection)))
     } finally {
       await connection.close()
     }

@@ -2,8 +2,8 @@
  * NATS JetStream: one server or a cluster, with one file-backed stream per partition.
  *
  * Durability (configuration reference, `jetstream.sync_interval`): by default files are synced every two minutes, so an
- * acknowledgement means one replica in memory (D1) or a majority of them (D3). With `always` each write is synced
- * before it is acknowledged (D2, D4).
+ * acknowledged record is in the memory of one replica (durability class D1) or of a majority (D3). With `always`, each
+ * write is synced before it is acknowledged (D2, D4).
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import { isFsynced, type StartOptions, type SystemKind } from '../../systems/sys
 import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { Recipe } from '../install.ts'
 import { COMPETITORS_DIRECTORY } from '../install-directory.ts'
-import { findInstallation, npmInstallCommand, printedVersion } from '../installed.ts'
+import { findInstallation, npmInstallCommand, readServerVersion } from '../installed.ts'
 import type { ServerGroup } from '../server-group.ts'
 import { NatsAdmin } from './nats-admin.ts'
 import { type NatsNode, renderNatsConfig } from './nats-config.ts'
@@ -32,7 +32,7 @@ export const natsSystem: SystemKind = {
   classes: ['D1', 'D2', 'D3', 'D4'],
   clients: ['nats'],
   recipe,
-  installation: () => findInstallation('nats', PACKAGES, () => printedVersion(SERVER, '--version', /v(\d\S*)/)),
+  installation: () => findInstallation('nats', PACKAGES, () => readServerVersion(SERVER, '--version', /v(\d\S*)/)),
   start: (options) => startCompetitor('nats', options, startNats),
 }
 
@@ -47,14 +47,14 @@ async function startNats(servers: ServerGroup, options: StartOptions): Promise<R
   }))
   const isSynced = isFsynced(durabilityClass)
   for (const node of nodes) await writeFile(configPath(node), renderNatsConfig(node, nodes, isSynced))
-  const processOf = (node: NatsNode) => ({
+  const serverOptionsOf = (node: NatsNode) => ({
     command: SERVER,
     args: ['--config', configPath(node)],
     directory,
     logPath: `${node.dataDirectory}.log`,
     port: node.port,
   })
-  await servers.start(Object.fromEntries(nodes.map((node) => [node.name, processOf(node)])))
+  await servers.start(Object.fromEntries(nodes.map((node) => [node.name, serverOptionsOf(node)])))
   const address = nodes.map(({ port }) => `127.0.0.1:${port}`).join(',')
   const admin = new NatsAdmin(address, brokerCount)
   return {

@@ -12,8 +12,8 @@ const VERSIONS_DIRECTORY = '/usr/lib/rabbitmq/lib'
 const VERSION_PREFIX = 'rabbitmq_server-'
 
 export async function installedVersion(): Promise<string | null> {
-  const folders = await readdir(VERSIONS_DIRECTORY).catch(() => [])
-  return folders.find((directory) => directory.startsWith(VERSION_PREFIX))?.slice(VERSION_PREFIX.length) ?? null
+  const directories = await readdir(VERSIONS_DIRECTORY).catch(() => [])
+  return directories.find((directory) => directory.startsWith(VERSION_PREFIX))?.slice(VERSION_PREFIX.length) ?? null
 }
 
 /**
@@ -36,9 +36,9 @@ export async function startRabbitmqCluster(
   await servers.start({ 'port mapper': { ...mapper, logPath: `${directory}/epmd.log`, port: epmdPort } })
   // Use RabbitMQ's own scripts. The wrappers on the PATH run everything as the service user, in its directories.
   const scriptsDirectory = `${VERSIONS_DIRECTORY}/${VERSION_PREFIX}${await installedVersion()}/sbin`
-  const place = { scriptsDirectory, directory, epmdPort }
+  const nodeOptions = { scriptsDirectory, directory, epmdPort }
   const [first, ...others] = await Promise.all(
-    nodes.map(async (node) => [node.name, await prepareRabbitmqNode(node, nodes, place)] as const),
+    nodes.map(async (node) => [node.name, await prepareRabbitmqNode(node, nodes, nodeOptions)] as const),
   )
   await servers.start(Object.fromEntries([first!]))
   await servers.start(Object.fromEntries(others))

@@ -21,7 +21,10 @@ export interface RabbitmqNodeOptions {
   readonly epmdPort: number
 }
 
-/** Writes the node's files. The first node must respond before the others start: they join it. */
+/**
+ * Writes the node's files and returns the options for starting it. The first node must be up before the others start,
+ * because they join it.
+ */
 export async function prepareRabbitmqNode(
   node: RabbitmqNode,
   cluster: readonly RabbitmqNode[],
@@ -43,18 +46,20 @@ export async function prepareRabbitmqNode(
     RABBITMQ_MNESIA_BASE: join(nodeDirectory, 'data'),
     RABBITMQ_LOG_BASE: nodeDirectory,
     RABBITMQ_LOGS: '-',
-    // Makes the script replace itself by the server, so that signals arrive.
+    // Makes the start script `exec` the server, so that signals reach the server.
     RUNNING_UNDER_SYSTEMD: 'true',
   }
   const command = join(scriptsDirectory, 'rabbitmq-server')
   return { command, args: [], directory, env, logPath: `${nodeDirectory}.log`, port: node.amqpPort }
 }
 
-/** Defaults, except for addresses and members of the cluster. */
+/** Renders a configuration with default settings, except for addresses, cluster members and the log level. */
 export function renderRabbitmqConfig(node: RabbitmqNode, cluster: readonly RabbitmqNode[]): string {
   // The first node lists only itself. Otherwise it would wait for the other nodes while they wait for it.
-  const known = node === cluster[0] ? [node] : cluster
-  const members = known.map(({ name }, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${name}`)
+  const discoveryNodes = node === cluster[0] ? [node] : cluster
+  const members = discoveryNodes.map(
+    ({ name }, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${name}`,
+  )
   return [
     `listeners.tcp.1 = 127.0.0.1:${node.amqpPort}`,
     'cluster_formation.peer_discovery_backend = classic_config',

@@ -2,8 +2,9 @@
  * RabbitMQ, as packaged by Debian. Each partition is a queue with a replica on every node. Quorum queues and streams
  * are measured as two separate systems.
  *
- * The guarantee of a confirm (RabbitMQ's documentation, "Quorum Queues" and "Streams"): a majority of the replicas has
- * written the record. Quorum queues have synced it too (D4); streams leave that to the operating system (D3).
+ * A publisher confirm guarantees that a majority of the replicas has written the record (RabbitMQ's documentation,
+ * "Quorum Queues" and "Streams"). Quorum queues have also synced it (durability class D4). Streams leave syncing to the
+ * operating system (D3).
  */
 import type { ClientName } from '../../clients/load-client.ts'
 import { declareQueues } from '../../clients/rabbitmq-client.ts'
@@ -24,19 +25,19 @@ const recipe: Recipe = {
 }
 
 export const rabbitmqSystem: SystemKind = {
-  ...kindWith('quorum', 'rabbitmq'),
+  ...systemKindFor('quorum', 'rabbitmq'),
   title: 'RabbitMQ quorum queues',
   classes: ['D2', 'D4'],
 }
 
 export const rabbitmqStreamSystem: SystemKind = {
-  ...kindWith('stream', 'rabbitmq-stream'),
+  ...systemKindFor('stream', 'rabbitmq-stream'),
   title: 'RabbitMQ streams over AMQP',
   classes: ['D3'],
 }
 
 /** @param name the name of both the system and its client */
-function kindWith(queueKind: 'quorum' | 'stream', name: ClientName): Omit<SystemKind, 'title' | 'classes'> {
+function systemKindFor(queueKind: 'quorum' | 'stream', name: ClientName): Omit<SystemKind, 'title' | 'classes'> {
   return {
     name,
     clients: [name],

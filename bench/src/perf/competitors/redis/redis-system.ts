@@ -2,15 +2,15 @@
  * Redis with a stream for each partition and an append-only file.
  *
  * Durability (redis.conf, `appendfsync`): with `always` the file is synced once per turn of the event loop, before the
- * replies to its writes (D2); with `everysec` once a second, regardless of replies (D1). All data is in memory, so a
- * load must fit there.
+ * writes of that turn are acknowledged (durability class D2). With `everysec` it is synced once per second, and
+ * acknowledgements do not wait for that (D1). Redis keeps all data in memory, so a load must fit there.
  */
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
 import type { StartOptions, SystemKind } from '../../systems/system.ts'
 import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { Recipe } from '../install.ts'
-import { findInstallation, npmInstallCommand, printedVersion } from '../installed.ts'
+import { findInstallation, npmInstallCommand, readServerVersion } from '../installed.ts'
 import type { ServerGroup } from '../server-group.ts'
 
 const PACKAGES = { ioredis: '6.2.0', bullmq: '6.7.12' }
@@ -31,7 +31,7 @@ export const redisSystem: SystemKind = {
   // The last two are for work queues.
   clients: ['redis', 'redis-list', 'bullmq'],
   recipe,
-  installation: () => findInstallation('redis', PACKAGES, () => printedVersion(SERVER, '--version', /v=(\S+)/)),
+  installation: () => findInstallation('redis', PACKAGES, () => readServerVersion(SERVER, '--version', /v=(\S+)/)),
   start: (options) => startCompetitor('redis', options, startRedis),
 }
 

@@ -1,5 +1,5 @@
 /**
- * A broker process of a failure run: the same as `stratalog broker`, on a disk with injected faults. Shuts down
+ * A broker process of a fault-injection run: the same as `stratalog broker`, on a disk with injected faults. Shuts down
  * gracefully on SIGTERM or when the parent process exits.
  */
 import { Broker, installFailStop, loadConfig } from '@stratalog/broker'
@@ -13,13 +13,13 @@ import {
 } from '@stratalog/broker/testing'
 import type { BrokerCommand, BrokerMessage, BrokerSpec } from './broker-messages.ts'
 
-/** The report of a broker without a simulated disk, for which a power loss is a kill that loses no data. */
+/** The power loss report of a broker without a simulated disk. Such a broker is only killed, and loses no data. */
 const NO_LOSS: PowerLossReport = { lostChangeCount: 0, lostBytes: 0, tornPaths: [], undoneNameCount: 0 }
 
 const spec = JSON.parse(process.argv[2] ?? '{}') as BrokerSpec
-const lossy = spec.atticDir === null ? null : await LossyFileSystem.create(spec.atticDir)
+const lossyFileSystem = spec.atticDir === null ? null : await LossyFileSystem.create(spec.atticDir)
 const diskLogger = createLogger({ level: 'info', brokerId: Number(spec.settings['broker.id']) })
-const disk = new FaultyFileSystem(lossy ?? new NodeFileSystem(), diskLogger)
+const disk = new FaultyFileSystem(lossyFileSystem ?? new NodeFileSystem(), diskLogger)
 disk.setFaults(spec.diskFaults)
 
 process.on('message', (command: BrokerCommand) => {
@@ -56,6 +56,6 @@ function stopRequested(): Promise<void> {
 
 /** Simulates a power loss: drops unsynced data, reports what was lost, and kills this process. */
 async function losePower(seed: number): Promise<void> {
-  const report = lossy === null ? NO_LOSS : await lossy.powerLoss(seededRandom(seed))
+  const report = lossyFileSystem === null ? NO_LOSS : await lossyFileSystem.powerLoss(seededRandom(seed))
   process.send?.({ kind: 'power-lost', report } satisfies BrokerMessage, () => process.kill(process.pid, 'SIGKILL'))
 }

@@ -1,9 +1,9 @@
-/** Messages between a failure run and its broker processes, over Node's IPC channel. */
+/** Messages between a fault-injection run and its broker processes, over Node's IPC channel. */
 import type { DiskFaults, PowerLossReport } from '@stratalog/broker/testing'
 
-/** The only argument of the process, as JSON. */
+/** The configuration of a broker process, passed as JSON in its only command-line argument. */
 export interface BrokerSpec {
-  /** Settings of docs/config.md. */
+  /** Broker settings; see docs/config.md. */
   readonly settings: Readonly<Record<string, string>>
   /**
    * Directory that keeps deleted files, so that a power cut can undo unsynced deletions. If it is set, the disk loses

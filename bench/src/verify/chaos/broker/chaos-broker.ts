@@ -1,7 +1,7 @@
 /**
- * One broker of a failure run: a process that is started, killed, paused and given disk faults, any number of times.
+ * One broker of a fault-injection run. It can be started, killed, paused and given disk faults any number of times.
  *
- * Invariant: at most one process runs for it. An unexpected exit is reported to `onUnexpectedExit`.
+ * Invariant: at most one process runs for the broker. An unexpected exit is reported to `onUnexpectedExit`.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -101,10 +101,10 @@ export class ChaosBroker {
     this.#diskFaults = faults
     const child = this.#child
     if (this.#state !== 'running' || child === null) return
-    const set = nextMessage(child, 'disk-set')
+    const faultsApplied = nextMessage(child, 'disk-set')
     this.#sendCommand(child, { kind: 'disk', faults })
     const done = new AbortController()
-    await Promise.race([set, once(child, 'exit', { signal: done.signal })])
+    await Promise.race([faultsApplied, once(child, 'exit', { signal: done.signal })])
     done.abort()
   }
 

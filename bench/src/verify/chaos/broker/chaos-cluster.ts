@@ -1,6 +1,6 @@
 /**
- * The brokers of a failure run. Each is a process on this host, and its peers reach it through the proxy. Data and logs
- * are kept in one directory.
+ * The brokers of a fault-injection run. Each is a process on this host, and its peers reach it through a proxy that
+ * injects network faults. Data and logs are kept in one directory.
  *
  * ```
  *  DIR/broker-1, broker-2, ...   data       DIR/logs/broker-1.log, ...   DIR/history/...
@@ -41,8 +41,9 @@ export class ChaosCluster implements AsyncDisposable {
   readonly bootstrap: string
   /** Descriptions of unexpected broker exits. */
   readonly unexpectedExits: readonly string[]
+  /** Whether each broker has its own mounted disk of `diskBytes`. */
   readonly hasSmallDisks: boolean
-  readonly #disks: string[] = []
+  readonly #mountPoints: string[] = []
 
   private constructor(
     brokers: readonly ChaosBroker[],
@@ -140,7 +141,7 @@ export class ChaosCluster implements AsyncDisposable {
    * disappear when the run ends.
    */
   async keepDisks(): Promise<void> {
-    for (const dataDir of this.#disks.splice(0)) {
+    for (const dataDir of this.#mountPoints.splice(0)) {
       await cp(dataDir, `${dataDir}.kept`, { recursive: true })
       await unmountSmallDisk(dataDir)
       await rm(dataDir, { recursive: true })
@@ -152,13 +153,13 @@ export class ChaosCluster implements AsyncDisposable {
     await this.client.close()
     await Promise.all(this.brokers.map((broker) => broker.kill()))
     await this.proxy?.stop()
-    for (const directory of this.#disks.splice(0)) await unmountSmallDisk(directory)
+    for (const directory of this.#mountPoints.splice(0)) await unmountSmallDisk(directory)
   }
 
   async #mountDisks(diskBytes: number): Promise<void> {
     for (const { options } of this.brokers) {
       await mountSmallDisk(options.dataDir, diskBytes)
-      this.#disks.push(options.dataDir)
+      this.#mountPoints.push(options.dataDir)
     }
   }
 }

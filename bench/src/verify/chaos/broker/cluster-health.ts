@@ -78,24 +78,24 @@ export async function waitForHealth(
   partitions: readonly WatchedPartition[],
   timeoutMs: number,
 ): Promise<void> {
-  const { isHealthy, problems } = await untilHealthy(cluster, partitions, timeoutMs)
+  const { isHealthy, problems } = await pollUntilHealthy(cluster, partitions, timeoutMs)
   if (!isHealthy) throw new Error(`the cluster does not recover: ${problems.join('; ')}`)
 }
 
-/** Waits until the cluster is healthy, or for `timeoutMs`. */
-export async function untilHealthy(
+/** Polls until the cluster is healthy or `timeoutMs` has passed, and returns the outcome without throwing. */
+export async function pollUntilHealthy(
   cluster: ChaosCluster,
   partitions: readonly WatchedPartition[],
   timeoutMs: number,
 ): Promise<Recovery> {
   const startedMs = performance.now()
-  let last: readonly string[] = []
+  let lastProblems: readonly string[] = []
   for (;;) {
     const checkStartedMs = performance.now()
     const problems = await clusterProblems(cluster, partitions)
     const tookMs = performance.now() - startedMs
-    if (problems.length === 0) return { isHealthy: true, tookMs, problems: last }
-    last = problems
+    if (problems.length === 0) return { isHealthy: true, tookMs, problems: lastProblems }
+    lastProblems = problems
     if (tookMs > timeoutMs) return { isHealthy: false, tookMs, problems }
     // Describing thousands of partitions loads the brokers, so wait at least as long as the check took.
     await sleep(Math.max(POLL_INTERVAL_MS, performance.now() - checkStartedMs))

@@ -1,4 +1,4 @@
-/** Writes a group run's records at a steady rate, to each partition in turn. */
+/** Writes the input records of a consumer group fault-injection run at a steady rate, to the partitions in turn. */
 import { createProducer } from '@stratalog/producer'
 import type { FeedJob, RunningClient } from '../workload/job.ts'
 import { type GroupHistory, openGroupHistory } from './group-history.ts'
@@ -13,30 +13,30 @@ export async function feed(job: FeedJob): Promise<RunningClient> {
   const { bootstrap, historyPath, topic, partitionCount, recordCount, rate, input } = job
   const values = await realValues(input)
   const history = openGroupHistory(historyPath)
-  const acknowledged = new AcknowledgedRuns(history)
+  const acknowledged = new AcknowledgedRanges(history)
   const producer = createProducer(
     { bootstrap, clientId: 'group-feed' },
     { acks: 'all', idempotent: true, deliveryTimeoutMs: DELIVERY_TIMEOUT_MS, lingerMs: 20 },
   )
   const startedMs = performance.now()
   let sentCount = 0
-  let doneCount = 0
+  let acknowledgedCount = 0
   let isStopped = false
   let timer: NodeJS.Timeout | null = null
 
   const ended = new Promise<void>((resolve, reject) => {
     const tick = (): void => {
       const target = isStopped ? sentCount : Math.min(recordCount, ((performance.now() - startedMs) * rate) / 1000)
-      while (sentCount < target && sentCount - doneCount < OUTSTANDING_MAX) send()
+      while (sentCount < target && sentCount - acknowledgedCount < OUTSTANDING_MAX) send()
       acknowledged.flush()
-      if ((isStopped || sentCount >= recordCount) && doneCount === sentCount) resolve()
+      if ((isStopped || sentCount >= recordCount) && acknowledgedCount === sentCount) resolve()
     }
     const send = (): void => {
       const value = values[sentCount % values.length]!
       const partition = sentCount % partitionCount
       sentCount++
       producer.send({ topic, partition, value }).then(({ offset }) => {
-        doneCount++
+        acknowledgedCount++
         acknowledged.add(partition, offset)
       }, reject)
     }
@@ -50,32 +50,32 @@ export async function feed(job: FeedJob): Promise<RunningClient> {
       if (timer !== null) clearInterval(timer)
       await producer.close()
       history.close()
-      return { written: doneCount }
+      return { written: acknowledgedCount }
     },
   }
 }
 
 /** Joins consecutive offsets of a partition into one event. */
-class AcknowledgedRuns {
+class AcknowledgedRanges {
   readonly #history: GroupHistory
-  readonly #runs = new Map<number, { readonly first: number; count: number }>()
+  readonly #ranges = new Map<number, { readonly first: number; count: number }>()
 
   constructor(history: GroupHistory) {
     this.#history = history
   }
 
   add(partition: number, offset: number): void {
-    const run = this.#runs.get(partition)
-    if (run !== undefined && offset === run.first + run.count) {
-      run.count++
+    const range = this.#ranges.get(partition)
+    if (range !== undefined && offset === range.first + range.count) {
+      range.count++
       return
     }
-    if (run !== undefined) this.#history.append({ kind: 'written', partition, ...run })
-    this.#runs.set(partition, { first: offset, count: 1 })
+    if (range !== undefined) this.#history.append({ kind: 'written', partition, ...range })
+    this.#ranges.set(partition, { first: offset, count: 1 })
   }
 
   flush(): void {
-    for (const [partition, run] of this.#runs) this.#history.append({ kind: 'written', partition, ...run })
-    this.#runs.clear()
+    for (const [partition, range] of this.#ranges) this.#history.append({ kind: 'written', partition, ...range })
+    this.#ranges.clear()
   }
 }

@@ -1,11 +1,11 @@
 /**
- * Checks the history of a group run. A source is one process's history file. The events of a source must be added in
- * order, but the sources may be added in any order.
+ * Checks the history of a consumer group fault-injection run. A source is one process's history file. The events of a
+ * source must be added in order, but the sources may be added in any order.
  *
  * The owners of a partition are ordered by member epoch, not by time, because a paused member may report a partition
  * long after others have owned it. Owners with the same epoch, such as a restarted static member, are ordered by time.
  */
-import type { GroupEvent, ProcessChange, SeenEvent } from './group-event.ts'
+import type { GroupDescriptionEvent, GroupEvent, ProcessChange } from './group-event.ts'
 import { type HandOver, handOversOf } from './hand-overs.ts'
 import { closeOwnership, type MemberViolation, type Ownership, OwnershipTracker } from './ownership.ts'
 import { RecordCounts } from './record-counts.ts'
@@ -41,6 +41,7 @@ export interface GroupVerdict {
   /** Number of times that a resumed member still read a partition that another member owned. */
   readonly staleReadCount: number
   readonly ownershipCount: number
+  /** How much the group epoch increased during the run. */
   readonly groupEpochs: number
   readonly handOvers: readonly HandOver[]
   readonly faults: Readonly<Record<string, number>>
@@ -54,7 +55,7 @@ export class GroupChecker {
   readonly #trackers = new Map<string, OwnershipTracker>()
   readonly #counts = new RecordCounts()
   readonly #violations = new Map<GroupViolationKind, { count: number; examples: string[] }>()
-  readonly #processes = new Map<string, { readonly at: number; readonly what: ProcessChange }[]>()
+  readonly #processChanges = new Map<string, { readonly at: number; readonly what: ProcessChange }[]>()
   readonly #faults: Record<string, number> = {}
   readonly #seenOffsets = new Map<number, number>()
   #lateCount = 0
@@ -75,13 +76,13 @@ export class GroupChecker {
     this.#endMs = Math.max(this.#endMs, event.at)
     switch (event.kind) {
       case 'written':
-        this.#counts.written(event.partition, event.first, event.count)
+        this.#counts.markWritten(event.partition, event.first, event.count)
         this.#lastWrittenMs = Math.max(this.#lastWrittenMs, event.at)
         return
       case 'process': {
-        const changes = this.#processes.get(event.source) ?? []
+        const changes = this.#processChanges.get(event.source) ?? []
         changes.push(event)
-        this.#processes.set(event.source, changes)
+        this.#processChanges.set(event.source, changes)
         return
       }
       case 'fault':
@@ -91,25 +92,25 @@ export class GroupChecker {
         this.#checkDescription(event)
         return
       case 'processed':
-        this.#counts.processed(event.partition, event.offset)
+        this.#counts.markProcessed(event.partition, event.offset)
         if (event.isLate === true) this.#lateCount++
     }
     this.#trackerOf(source).add(event)
   }
 
   finish(): GroupVerdict {
-    const ownerships = [...this.#trackers.values()].flatMap(({ all }) => all)
+    const ownerships = [...this.#trackers.values()].flatMap(({ ownerships }) => ownerships)
     for (const ownership of ownerships) {
-      closeOwnership(ownership, this.#endOf(ownership.source))
+      closeOwnership(ownership, this.#endTimeOf(ownership.source))
       this.#checkProgress(ownership)
     }
-    const byPartition = grouped(ownerships)
+    const byPartition = groupByPartition(ownerships)
     for (const owners of byPartition.values()) {
       owners.sort((a, b) => a.memberEpoch - b.memberEpoch || a.sinceMs - b.sinceMs)
       this.#checkSuccession(owners)
     }
     for (const { partition, first, count } of this.#counts.missing()) {
-      this.#violate('not-processed', `partition ${partition}: ${count} from offset ${first} on`, count)
+      this.#recordViolation('not-processed', `partition ${partition}: ${count} from offset ${first} on`, count)
     }
     const { writtenCount, processedCount, duplicateCount } = this.#counts
     const violations = [...this.#violations].map(([kind, found]) => ({ kind, ...found }))
@@ -131,15 +132,15 @@ export class GroupChecker {
   }
 
   #trackerOf(source: string): OwnershipTracker {
-    let track = this.#trackers.get(source)
-    if (track === undefined) {
-      track = new OwnershipTracker(source, (kind: MemberViolation, text) => this.#violate(kind, text))
-      this.#trackers.set(source, track)
+    let tracker = this.#trackers.get(source)
+    if (tracker === undefined) {
+      tracker = new OwnershipTracker(source, (kind: MemberViolation, text) => this.#recordViolation(kind, text))
+      this.#trackers.set(source, tracker)
     }
-    return track
+    return tracker
   }
 
-  #checkDescription({ at, groupEpoch, owned, offsets }: SeenEvent): void {
+  #checkDescription({ at, groupEpoch, owned, offsets }: GroupDescriptionEvent): void {
     this.#firstEpoch ??= groupEpoch
     this.#lastEpoch = groupEpoch
     const owners = new Map<number, string>()
@@ -147,18 +148,24 @@ export class GroupChecker {
       for (const partition of partitions) {
         const other = owners.get(partition)
         if (other !== undefined && other !== memberId) {
-          this.#violate('two-owners', `the coordinator at ${at}: partition ${partition} is of ${other} and ${memberId}`)
+          this.#recordViolation(
+            'two-owners',
+            `the coordinator at ${at}: partition ${partition} is of ${other} and ${memberId}`,
+          )
         }
         owners.set(partition, memberId)
       }
     }
-    const now = new Map(offsets)
+    const currentOffsets = new Map(offsets)
     for (const [partition, before] of this.#seenOffsets) {
-      const offset = now.get(partition) ?? null
+      const offset = currentOffsets.get(partition) ?? null
       if (offset !== null && offset >= before) continue
-      this.#violate('commit-went-back', `the coordinator at ${at}: partition ${partition} from ${before} to ${offset}`)
+      this.#recordViolation(
+        'commit-went-back',
+        `the coordinator at ${at}: partition ${partition} from ${before} to ${offset}`,
+      )
     }
-    for (const [partition, offset] of now) this.#seenOffsets.set(partition, offset)
+    for (const [partition, offset] of currentOffsets) this.#seenOffsets.set(partition, offset)
   }
 
   #checkSuccession(owners: readonly Ownership[]): void {
@@ -166,16 +173,16 @@ export class GroupChecker {
     let highestCommitted = 0
     let committedBy = ''
     owners.forEach((owner, index) => {
-      const { partition, source, sinceMs, firstProcessed, firstCommitted, lastCommitted } = owner
+      const { partition, source, sinceMs, firstProcessedOffset, firstCommitted, lastCommitted } = owner
       const name = `partition ${partition}, ${source} since ${sinceMs}`
-      if (firstProcessed !== null && firstProcessed < highestCommitted) {
-        this.#violate(
+      if (firstProcessedOffset !== null && firstProcessedOffset < highestCommitted) {
+        this.#recordViolation(
           'committed-again',
-          `${name}: processed ${firstProcessed}, but ${committedBy} had committed ${highestCommitted}`,
+          `${name}: processed ${firstProcessedOffset}, but ${committedBy} had committed ${highestCommitted}`,
         )
       }
       if (firstCommitted !== null && firstCommitted < highestCommitted) {
-        this.#violate(
+        this.#recordViolation(
           'commit-went-back',
           `${name}: committed ${firstCommitted}, but ${committedBy} had committed ${highestCommitted}`,
         )
@@ -189,7 +196,7 @@ export class GroupChecker {
       if (previous.lastProgressMs > sinceMs) this.#staleReadCount++
       if (previous.untilMs <= sinceMs || this.#wasFenced(previous, sinceMs)) return
       const until = previous.end === 'open' ? 'to the end of it' : `until ${previous.untilMs}`
-      this.#violate('two-owners', `${name}, though ${previous.source} had it ${until} (${previous.end})`)
+      this.#recordViolation('two-owners', `${name}, though ${previous.source} had it ${until} (${previous.end})`)
     })
   }
 
@@ -209,22 +216,22 @@ export class GroupChecker {
       )
       const idleMs = endMs - fromMs - paused
       if (idleMs <= this.#stuckMs) continue
-      this.#violate(
+      this.#recordViolation(
         'stuck',
         `partition ${partition}, ${source}: nothing from ${fromMs} on for ${Math.round(idleMs)} ms`,
       )
     }
   }
 
-  #endOf(source: string): number {
-    const end = this.#processes.get(source)?.find(({ what }) => what === 'killed' || what === 'stopped')
+  #endTimeOf(source: string): number {
+    const end = this.#processChanges.get(source)?.find(({ what }) => what === 'killed' || what === 'stopped')
     return end?.at ?? this.#endMs
   }
 
   #pausesOf(source: string): (readonly [number, number])[] {
     const pauses: (readonly [number, number])[] = []
     let fromMs: number | null = null
-    for (const { at, what } of this.#processes.get(source) ?? []) {
+    for (const { at, what } of this.#processChanges.get(source) ?? []) {
       if (what === 'paused') fromMs = at
       else if (fromMs !== null) {
         pauses.push([fromMs, at])
@@ -235,7 +242,7 @@ export class GroupChecker {
     return pauses
   }
 
-  #violate(kind: GroupViolationKind, text: string, count = 1): void {
+  #recordViolation(kind: GroupViolationKind, text: string, count = 1): void {
     const found = this.#violations.get(kind) ?? { count: 0, examples: [] }
     found.count += count
     if (found.examples.length < EXAMPLES_MAX) found.examples.push(text)
@@ -243,7 +250,7 @@ export class GroupChecker {
   }
 }
 
-function grouped(ownerships: readonly Ownership[]): Map<number, Ownership[]> {
+function groupByPartition(ownerships: readonly Ownership[]): Map<number, Ownership[]> {
   const byPartition = new Map<number, Ownership[]>()
   for (const ownership of ownerships) {
     const group = byPartition.get(ownership.partition)

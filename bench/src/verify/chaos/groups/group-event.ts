@@ -1,10 +1,10 @@
 /**
- * Events of a group run. Each member process, the feed (the producer) and the run itself write one NDJSON file. Times
- * are milliseconds of the host's monotonic clock, which all processes share.
+ * Events of a consumer group fault-injection run. Each member process, the feed (the producer) and the run itself write
+ * one NDJSON file. Times are milliseconds of the host's monotonic clock, which all processes share.
  */
 import type { FaultEvent } from '../../history/index.ts'
 
-/** Next offset to be read, by partition. */
+/** A partition and the next offset to read from it. */
 export type PartitionOffset = readonly [partition: number, offset: number]
 
 interface Timed {
@@ -24,7 +24,7 @@ export type MemberEvent = Timed &
     | { readonly kind: 'processed'; readonly partition: number; readonly offset: number; readonly isLate?: true }
     /** A commit that the coordinator acknowledged. */
     | { readonly kind: 'committed'; readonly offsets: readonly PartitionOffset[] }
-    /** The coordinator has refused a commit: the member was no longer in the group. */
+    /** The coordinator rejected a commit because the member was no longer in the group. */
     | { readonly kind: 'fenced'; readonly code: string }
   )
 
@@ -32,6 +32,7 @@ export type MemberEvent = Timed &
 export interface WrittenEvent extends Timed {
   readonly kind: 'written'
   readonly partition: number
+  /** The offset of the first record. */
   readonly first: number
   readonly count: number
 }
@@ -39,7 +40,7 @@ export interface WrittenEvent extends Timed {
 export type ProcessChange = 'started' | 'killed' | 'stopped' | 'paused' | 'resumed'
 
 /** The group as the coordinator describes it. */
-export interface SeenEvent extends Timed {
+export interface GroupDescriptionEvent extends Timed {
   readonly kind: 'seen'
   readonly state: string
   readonly groupEpoch: number
@@ -50,7 +51,9 @@ export interface SeenEvent extends Timed {
 }
 
 export type RunEvent =
-  /** `source` names the history of that process. */
-  (Timed & { readonly kind: 'process'; readonly source: string; readonly what: ProcessChange }) | FaultEvent | SeenEvent
+  /** A member process changed state. `source` is the name of that process's history file. */
+  | (Timed & { readonly kind: 'process'; readonly source: string; readonly what: ProcessChange })
+  | FaultEvent
+  | GroupDescriptionEvent
 
 export type GroupEvent = MemberEvent | WrittenEvent | RunEvent

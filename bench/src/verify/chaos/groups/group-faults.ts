@@ -6,12 +6,12 @@ import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import {
   type FaultContext,
   type FaultKind,
-  killed,
-  paused,
+  injectKill,
+  injectPause,
+  injectStop,
   pick,
   rollingRestart,
   shuffled,
-  stopped,
 } from '../nemesis/fault.ts'
 import { PROCESS_FAULTS } from '../nemesis/process-faults.ts'
 import type { GroupMember } from './members.ts'
@@ -24,51 +24,55 @@ export interface GroupFaultContext extends FaultContext {
 
 type GroupFaults = Readonly<Record<string, FaultKind<GroupFaultContext>>>
 
-const SEVERAL = 3
-const SLACK_MS = 1000
+const MULTI_FAULT_MEMBER_COUNT = 3
+const TIMEOUT_MARGIN_MS = 1000
 
 export function groupFaults(sessionTimeoutMs: number): GroupFaults {
-  const around = { holdMsMin: sessionTimeoutMs / 10, holdMsMax: sessionTimeoutMs + SLACK_MS }
-  const beyond = { holdMsMin: sessionTimeoutMs + SLACK_MS, holdMsMax: sessionTimeoutMs * 1.5 + SLACK_MS }
-  const within = { holdMsMin: sessionTimeoutMs / 10, holdMsMax: sessionTimeoutMs / 2 }
+  const holdUpToSessionExpiry = { holdMsMin: sessionTimeoutMs / 10, holdMsMax: sessionTimeoutMs + TIMEOUT_MARGIN_MS }
+  const holdPastSessionTimeout = {
+    holdMsMin: sessionTimeoutMs + TIMEOUT_MARGIN_MS,
+    holdMsMax: sessionTimeoutMs * 1.5 + TIMEOUT_MARGIN_MS,
+  }
+  const holdWithinSessionTimeout = { holdMsMin: sessionTimeoutMs / 10, holdMsMax: sessionTimeoutMs / 2 }
   return {
     'member-kill': {
-      ...around,
+      ...holdUpToSessionExpiry,
       text: 'kill -9 of a member, started again later',
-      begin: ({ members, random }) => killed(pick(random, members)),
+      begin: ({ members, random }) => injectKill(pick(random, members)),
     },
     'member-kill-several': {
-      ...around,
+      ...holdUpToSessionExpiry,
       text: 'kill -9 of three members simultaneously',
-      begin: ({ members, random }) => killed(...shuffled(random, members).slice(0, SEVERAL)),
+      begin: ({ members, random }) => injectKill(...shuffled(random, members).slice(0, MULTI_FAULT_MEMBER_COUNT)),
     },
     'member-pause': {
-      ...beyond,
+      ...holdPastSessionTimeout,
       text: 'SIGSTOP of a member past its session timeout, then SIGCONT',
-      begin: async ({ members, random }) => paused(pick(random, members)),
+      begin: async ({ members, random }) => injectPause(pick(random, members)),
     },
     'member-pause-several': {
-      ...beyond,
+      ...holdPastSessionTimeout,
       text: 'SIGSTOP of three members past their session timeout',
-      begin: async ({ members, random }) => paused(...shuffled(random, members).slice(0, SEVERAL)),
+      begin: async ({ members, random }) =>
+        injectPause(...shuffled(random, members).slice(0, MULTI_FAULT_MEMBER_COUNT)),
     },
     'member-hiccup': {
-      ...within,
+      ...holdWithinSessionTimeout,
       text: 'SIGSTOP of a member for less than its session timeout',
-      begin: async ({ members, random }) => paused(pick(random, members)),
+      begin: async ({ members, random }) => injectPause(pick(random, members)),
     },
     'member-restart': {
-      ...within,
+      ...holdWithinSessionTimeout,
       text: 'a member closed gracefully, restarted within the session timeout',
-      begin: ({ members, random }) => stopped(pick(random, members)),
+      begin: ({ members, random }) => injectStop(pick(random, members)),
     },
     'member-away': {
-      ...beyond,
+      ...holdPastSessionTimeout,
       text: 'a member closed gracefully, restarted after the session timeout',
-      begin: ({ members, random }) => stopped(pick(random, members)),
+      begin: ({ members, random }) => injectStop(pick(random, members)),
     },
     'members-roll': {
-      ...within,
+      ...holdWithinSessionTimeout,
       text: 'every member closed gracefully and restarted, one after another',
       begin: ({ members, random }) => rollingRestart(shuffled(random, members)),
     },
@@ -79,19 +83,19 @@ export function groupFaults(sessionTimeoutMs: number): GroupFaults {
     'broker-hiccup': PROCESS_FAULTS.hiccup,
     'broker-stop': PROCESS_FAULTS.stop,
     'coordinator-kill': {
-      ...around,
+      ...holdUpToSessionExpiry,
       text: "kill -9 of the group's coordinator",
-      begin: ({ coordinator }) => killed(coordinator()),
+      begin: ({ coordinator }) => injectKill(coordinator()),
     },
     'coordinator-pause': {
-      ...around,
+      ...holdUpToSessionExpiry,
       text: "SIGSTOP of the group's coordinator: when it resumes it does not know that another broker has taken over",
-      begin: async ({ coordinator }) => paused(coordinator()),
+      begin: async ({ coordinator }) => injectPause(coordinator()),
     },
     'coordinator-and-member-kill': {
-      ...around,
+      ...holdUpToSessionExpiry,
       text: "kill -9 of the group's coordinator and of a member simultaneously",
-      begin: ({ coordinator, members, random }) => killed(coordinator(), pick(random, members)),
+      begin: ({ coordinator, members, random }) => injectKill(coordinator(), pick(random, members)),
     },
   }
 }

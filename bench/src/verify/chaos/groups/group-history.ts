@@ -1,5 +1,6 @@
 /**
- * History files of a group run. They are unbuffered, so an offset is committed only after its records are in the file.
+ * History files of a consumer group fault-injection run. They are unbuffered, so a member's `processed` events are in
+ * the file before it commits their offsets.
  */
 import { HistoryFile, readLines } from '../workload/history-file.ts'
 import type { GroupEvent } from './group-event.ts'

@@ -43,19 +43,19 @@ export class GroupWatch {
     return this.#coordinatorId
   }
 
-  /** Waits until the group has settled, for at most `timeoutMs`. With `isDrained`, every lag must be 0. */
-  async settled(timeoutMs: number, isDrained = false): Promise<SettleResult> {
+  /** Waits until the group has settled, for at most `timeoutMs`. With `requireZeroLag`, every lag must be 0. */
+  async waitUntilSettled(timeoutMs: number, requireZeroLag = false): Promise<SettleResult> {
     const startedMs = performance.now()
     let baseline: ReadonlyMap<number, number> | null = null
-    let last: readonly string[] = ['the coordinator does not respond']
+    let lastProblems: readonly string[] = ['the coordinator does not respond']
     for (;;) {
-      const description = await this.#next(timeoutMs - (performance.now() - startedMs))
+      const description = await this.#nextDescription(timeoutMs - (performance.now() - startedMs))
       const tookMs = performance.now() - startedMs
-      if (description === null) return { isSettled: false, tookMs, problems: last }
+      if (description === null) return { isSettled: false, tookMs, problems: lastProblems }
       baseline ??= offsetsOf(description)
-      const problems = this.#problems(description, isDrained ? null : baseline)
-      if (problems.length === 0) return { isSettled: true, tookMs, problems: last }
-      last = [...problems.slice(0, PROBLEMS_MAX), ...description.reasons.slice(0, PROBLEMS_MAX)]
+      const problems = this.#findProblems(description, requireZeroLag ? null : baseline)
+      if (problems.length === 0) return { isSettled: true, tookMs, problems: lastProblems }
+      lastProblems = [...problems.slice(0, PROBLEMS_MAX), ...description.reasons.slice(0, PROBLEMS_MAX)]
     }
   }
 
@@ -95,7 +95,7 @@ export class GroupWatch {
     for (const listener of this.#listeners) listener(description)
   }
 
-  #next(timeoutMs: number): Promise<GroupDescription | null> {
+  #nextDescription(timeoutMs: number): Promise<GroupDescription | null> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => done(null), Math.max(0, timeoutMs))
       const done = (description: GroupDescription | null): void => {
@@ -107,7 +107,7 @@ export class GroupWatch {
     })
   }
 
-  #problems(description: GroupDescription, baseline: ReadonlyMap<number, number> | null): string[] {
+  #findProblems(description: GroupDescription, baseline: ReadonlyMap<number, number> | null): string[] {
     const { memberCount, partitionCount } = this.#options
     const { state, members, partitions } = description
     const problems: string[] = []

@@ -34,9 +34,9 @@ export function handOversOf(
       const fromMs = Math.min(previous.lastProgressMs, pause?.[0] ?? Number.POSITIVE_INFINITY)
       return { kind: 'taken-over', tookMs: Math.max(0, sinceMs - fromMs) }
     }
-    const isSame = memberOf(previous.source) === memberOf(owner.source)
+    const isSameMember = memberOf(previous.source) === memberOf(owner.source)
     // A fenced member may report the release after the new assignment, which counts as 0 ms.
-    return { kind: isSame ? 'returned' : 'released', tookMs: Math.max(0, sinceMs - previous.untilMs) }
+    return { kind: isSameMember ? 'returned' : 'released', tookMs: Math.max(0, sinceMs - previous.untilMs) }
   })
 }
 

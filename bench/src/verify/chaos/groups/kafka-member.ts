@@ -1,6 +1,6 @@
 /**
- * A member of a group run that uses Kafka's Java client or librdkafka: a program of bench/drivers that writes its own
- * history.
+ * A consumer group member for fault-injection runs that uses Kafka's Java client or librdkafka. It runs a program from
+ * bench/drivers, whose standard output is the member's history file.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -26,10 +26,10 @@ export async function kafkaMember(job: GroupMemberJob, program: ClientProgram): 
   }
   const { command, env } = await programCommand(program, 'member')
   const args = [topic, String(autoCommitIntervalMs), ...Object.entries(settings).map((each) => each.join('='))]
-  const [file, ...rest] = [...command, ...args]
+  const [file, ...commandArgs] = [...command, ...args]
   mkdirSync(dirname(historyPath), { recursive: true })
   const history = openSync(historyPath, 'w')
-  const child = spawn(...killedWithParent(file!, rest), {
+  const child = spawn(...killedWithParent(file!, commandArgs), {
     stdio: ['pipe', history, 'inherit'],
     env: { ...process.env, ...env },
   })

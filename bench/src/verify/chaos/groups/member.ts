@@ -1,8 +1,8 @@
 /**
- * A member of a group run. It uses the real consumer library, commits offsets after processing, and records every event
- * in the history.
+ * A consumer group member for fault-injection runs. It uses the real consumer library, commits offsets after
+ * processing, and records every event in the history.
  *
- * Like an application under a supervisor: when its subscription fails with a transient error, it subscribes again.
+ * If its subscription fails with a transient error, it subscribes again, as a supervised application would.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
@@ -20,9 +20,9 @@ const RETRY_MS = 200
 /** Probability that processing a record takes longer than one turn of the event loop. */
 const SLOW_CHANCE = 0.05
 const SLOW_MS_MAX = 5
-/** Idle time after which a connection is closed. A paused broker neither responds nor closes its connections. */
+/** Idle time after which a connection is closed. This detects a paused broker, which keeps connections open. */
 const STALL_TIMEOUT_MS = 3000
-const FENCING: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
+const FENCING_ERROR_CODES: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
 export function groupMember(job: GroupMemberJob): RunningClient {
   const member = new Member(job)
@@ -87,13 +87,13 @@ class Member {
       autoCommitIntervalMs,
       onAssigned: async (partitions) => {
         const { memberEpoch } = await subscribed
-        this.#history.append({ kind: 'assigned', partitions: numbersOf(partitions), memberEpoch })
+        this.#history.append({ kind: 'assigned', partitions: partitionNumbersOf(partitions), memberEpoch })
       },
       onRevoked: (partitions) => {
-        this.#history.append({ kind: 'revoked', partitions: numbersOf(partitions) })
+        this.#history.append({ kind: 'revoked', partitions: partitionNumbersOf(partitions) })
       },
       onLost: (partitions, { code }) => {
-        this.#history.append({ kind: 'lost', partitions: numbersOf(partitions), code })
+        this.#history.append({ kind: 'lost', partitions: partitionNumbersOf(partitions), code })
       },
     })
     const subscription = await subscribed
@@ -105,7 +105,7 @@ class Member {
     })
     subscription.on('commitFailed', ({ error }) => {
       this.counts.commitFailures++
-      if (FENCING.has(error.code)) this.#history.append({ kind: 'fenced', code: error.code })
+      if (FENCING_ERROR_CODES.has(error.code)) this.#history.append({ kind: 'fenced', code: error.code })
     })
     if (signal.aborted) await subscription.close()
     await subscription.run({
@@ -124,6 +124,6 @@ class Member {
   }
 }
 
-function numbersOf(partitions: readonly TopicPartition[]): number[] {
+function partitionNumbersOf(partitions: readonly TopicPartition[]): number[] {
   return partitions.map(({ partition }) => partition)
 }

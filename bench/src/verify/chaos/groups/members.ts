@@ -17,7 +17,7 @@ import type { ProcessChange } from './group-event.ts'
 type PerProcessFields = 'historyPath' | 'startCount'
 
 export interface GroupMemberOptions {
-  /** Directory for the history of each of the member's processes, and one log. */
+  /** Directory for the member's files: one history per process start, and one shared log. */
   readonly directory: string
   readonly job:
     | Omit<GroupMemberJob, PerProcessFields>
@@ -64,9 +64,9 @@ export class GroupMember {
     })
   }
 
-  /** Resolves when the process has received its first record. Only services report this. */
-  async working(): Promise<void> {
-    await this.#process?.working
+  /** Resolves when the process has received its first record. Only `ServeOrdersJob` processes report this. */
+  async waitForFirstRecord(): Promise<void> {
+    await this.#process?.firstRecordReceived
   }
 
   async kill(): Promise<void> {

@@ -6,15 +6,16 @@ import type { MemberEvent } from './group-event.ts'
 
 export interface Ownership {
   readonly partition: number
+  /** The name of the member process's history file. */
   readonly source: string
   readonly sinceMs: number
   /** The member's epoch at the assignment. A later owner never has a lower one. */
   readonly memberEpoch: number
-  /** `open`: owned until the process exited or the run ended. */
+  /** How the ownership ended. `open` means that it lasted until the process exited or the run ended. */
   end: 'open' | 'revoked' | 'lost'
   untilMs: number
-  firstProcessed: number | null
-  lastProcessed: number | null
+  firstProcessedOffset: number | null
+  lastProcessedOffset: number | null
   firstProcessedMs: number | null
   /** When the last record was processed; `sinceMs` before there is one. */
   lastProgressMs: number
@@ -37,7 +38,7 @@ export type ReportViolation = (kind: MemberViolation, text: string) => void
 export type MemberViolation = 'not-owned' | 'not-in-order' | 'commit-went-back' | 'assigned-twice'
 
 export class OwnershipTracker {
-  readonly all: Ownership[] = []
+  readonly ownerships: Ownership[] = []
   readonly #source: string
   readonly #report: ReportViolation
   readonly #current = new Map<number, Ownership>()
@@ -59,10 +60,10 @@ export class OwnershipTracker {
         for (const partition of event.partitions) this.#end(partition, event.kind, event.at)
         return
       case 'processed':
-        if (event.isLate !== true) this.#processed(event.partition, event.offset, event.at)
+        if (event.isLate !== true) this.#onProcessed(event.partition, event.offset, event.at)
         return
       case 'committed':
-        for (const [partition, offset] of event.offsets) this.#committed(partition, offset)
+        for (const [partition, offset] of event.offsets) this.#onCommitted(partition, offset)
         return
       case 'fenced':
         for (const ownership of this.#current.values()) if (ownership.end === 'open') ownership.wasFenced = true
@@ -80,8 +81,8 @@ export class OwnershipTracker {
       memberEpoch,
       end: 'open',
       untilMs: Number.POSITIVE_INFINITY,
-      firstProcessed: null,
-      lastProcessed: null,
+      firstProcessedOffset: null,
+      lastProcessedOffset: null,
       firstProcessedMs: null,
       lastProgressMs: at,
       gaps: [],
@@ -90,7 +91,7 @@ export class OwnershipTracker {
       wasFenced: false,
     }
     this.#current.set(partition, ownership)
-    this.all.push(ownership)
+    this.ownerships.push(ownership)
   }
 
   #end(partition: number, end: 'revoked' | 'lost', at: number): void {
@@ -101,7 +102,7 @@ export class OwnershipTracker {
     recordGap(ownership, at)
   }
 
-  #processed(partition: number, offset: number, at: number): void {
+  #onProcessed(partition: number, offset: number, at: number): void {
     const ownership = this.#current.get(partition)
     if (ownership === undefined || ownership.end === 'revoked') {
       const when = ownership === undefined ? 'before its assignment' : 'after its revocation'
@@ -109,18 +110,21 @@ export class OwnershipTracker {
       return
     }
     if (ownership.end === 'lost') return
-    const { lastProcessed } = ownership
-    if (lastProcessed !== null && offset <= lastProcessed) {
-      this.#report('not-in-order', `${this.#source} processed ${partition}@${offset} at ${at}, after ${lastProcessed}`)
+    const { lastProcessedOffset } = ownership
+    if (lastProcessedOffset !== null && offset <= lastProcessedOffset) {
+      this.#report(
+        'not-in-order',
+        `${this.#source} processed ${partition}@${offset} at ${at}, after ${lastProcessedOffset}`,
+      )
     }
-    ownership.firstProcessed ??= offset
-    ownership.lastProcessed = offset
+    ownership.firstProcessedOffset ??= offset
+    ownership.lastProcessedOffset = offset
     ownership.firstProcessedMs ??= at
     recordGap(ownership, at)
     ownership.lastProgressMs = at
   }
 
-  #committed(partition: number, offset: number): void {
+  #onCommitted(partition: number, offset: number): void {
     const ownership = this.#current.get(partition)
     if (ownership === undefined) return
     if (ownership.lastCommitted !== null && offset < ownership.lastCommitted) {

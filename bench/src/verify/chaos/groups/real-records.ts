@@ -1,4 +1,4 @@
-/** The records of a group run: lines of real logs, or the demo's flights. */
+/** Record values for consumer group fault-injection runs: lines of real log files, or the demo's flight records. */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readFlights } from 'stratalog'

@@ -1,4 +1,4 @@
-/** Tracks which records were written and how often each was processed. Needs two bytes per offset up to the highest. */
+/** Tracks which records were written and how often each was processed. Uses two bytes of memory per offset. */
 import { invariant } from '@stratalog/proto'
 
 const OFFSET_MAX = 2 ** 28
@@ -13,8 +13,8 @@ class PartitionCounts {
     invariant(offset >= 0 && offset < OFFSET_MAX, () => `offset ${offset} is beyond what a run writes`)
     if (offset < this.written.length) return
     const capacity = Math.max(offset + 1, this.written.length * 2)
-    this.written = grown(this.written, capacity)
-    this.processed = grown(this.processed, capacity)
+    this.written = resizedCopy(this.written, capacity)
+    this.processed = resizedCopy(this.processed, capacity)
   }
 }
 
@@ -25,15 +25,15 @@ export class RecordCounts {
   /** Number of times that records were processed again. */
   duplicateCount = 0
 
-  written(partition: number, first: number, count: number): void {
-    const counts = this.#of(partition)
+  markWritten(partition: number, first: number, count: number): void {
+    const counts = this.#countsOf(partition)
     counts.ensureCapacity(first + count - 1)
     counts.written.fill(1, first, first + count)
     this.writtenCount += count
   }
 
-  processed(partition: number, offset: number): void {
-    const counts = this.#of(partition)
+  markProcessed(partition: number, offset: number): void {
+    const counts = this.#countsOf(partition)
     counts.ensureCapacity(offset)
     const before = counts.processed[offset]!
     if (before > 0) this.duplicateCount++
@@ -56,7 +56,7 @@ export class RecordCounts {
     }
   }
 
-  #of(partition: number): PartitionCounts {
+  #countsOf(partition: number): PartitionCounts {
     let counts = this.#partitions.get(partition)
     if (counts === undefined) {
       counts = new PartitionCounts()
@@ -66,7 +66,7 @@ export class RecordCounts {
   }
 }
 
-function grown(bytes: Uint8Array<ArrayBuffer>, capacity: number): Uint8Array<ArrayBuffer> {
+function resizedCopy(bytes: Uint8Array<ArrayBuffer>, capacity: number): Uint8Array<ArrayBuffer> {
   const larger = new Uint8Array(capacity)
   larger.set(bytes)
   return larger

@@ -5,6 +5,7 @@
  * ```
  * members and feed start ─> faults ─> heal ─> the group settles ─> feed ends ─> lag 0 ─> members close ─> check
  * ```
+ * The feed is the producer. The group has settled when it is stable, complete and making progress; see `GroupWatch`.
  */
 import { readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -41,12 +42,13 @@ export interface GroupReport extends FaultRunReport {
   /** How long the group took to settle after the last fault; null if it did not settle. */
   readonly lastSettleMs: number | null
   /** How long each member took to close at the end. */
-  readonly closesMs: readonly number[]
+  readonly closeDurationsMs: readonly number[]
 }
 
 /** The group counts as stuck if it has not settled this long after a fault, ms. */
 const SETTLE_TIMEOUT_MS = 45_000
 const DRAIN_TIMEOUT_MS = 60_000
+/** A partition's owner counts as stuck if it processes no record for this long. */
 const STUCK_MS = 20_000
 const AUTO_COMMIT_INTERVAL_MS = 500
 const GROUP = 'readers'
@@ -77,7 +79,7 @@ class GroupRun implements AsyncDisposable {
     this.#options = options
     this.#run = run
     this.#history = openGroupHistory(run.historyPath('run'))
-    this.#members = Array.from({ length: options.memberCount }, (_, index) => this.#member(index))
+    this.#members = Array.from({ length: options.memberCount }, (_, index) => this.#createMember(index))
   }
 
   async run(): Promise<GroupReport> {
@@ -86,33 +88,33 @@ class GroupRun implements AsyncDisposable {
     const { client } = run.cluster
     const topic = { name: TOPIC, partitionCount, replicationFactor: Math.min(3, brokerCount) }
     await client.admin.createTopic(topic, { timeoutMs: 30_000 })
-    await run.clusterRecovered('the start')
+    await run.waitForClusterRecovery('the start')
     await Promise.all(this.#members.map((member) => member.start()))
     const recordCount = this.#options.recordCount ?? Number.MAX_SAFE_INTEGER
     const feed = await run.startClient('feed', { kind: 'feed', topic: TOPIC, partitionCount, recordCount, rate, input })
     const watch = new GroupWatch({ client, group: GROUP, memberCount, partitionCount, history: this.#history })
     this.#watch = watch
-    await this.#settled(watch, 'the start')
+    await this.#waitUntilSettled(watch, 'the start')
     await this.#injectFaults(watch)
     await run.cluster.heal()
     for (const member of this.#members) {
       member.resume()
       await member.start()
     }
-    const last = await this.#settled(watch, 'the last fault')
-    if (last.isSettled && last.tookMs > settleTargetMs)
-      run.problems.push(notSettled('the last fault', last, settleTargetMs))
-    run.log(`settled ${Math.round(last.tookMs)} ms after the last fault; the feed continues to its end`)
+    const finalSettle = await this.#waitUntilSettled(watch, 'the last fault')
+    if (finalSettle.isSettled && finalSettle.tookMs > settleTargetMs)
+      run.problems.push(notSettledMessage('the last fault', finalSettle, settleTargetMs))
+    run.log(`settled ${Math.round(finalSettle.tookMs)} ms after the last fault; the feed continues to its end`)
     await run.attempt('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
-    const drained = await watch.settled(DRAIN_TIMEOUT_MS, true)
-    if (!drained.isSettled) run.problems.push(notSettled('the end of the feed', drained, DRAIN_TIMEOUT_MS))
+    const drained = await watch.waitUntilSettled(DRAIN_TIMEOUT_MS, true)
+    if (!drained.isSettled) run.problems.push(notSettledMessage('the end of the feed', drained, DRAIN_TIMEOUT_MS))
     await watch.stop()
-    const closesMs = await this.#close()
+    const closeDurationsMs = await this.#close()
     await run.stopCluster()
     this.#history.close()
     const verdict = await this.#check()
-    const lastSettleMs = last.isSettled ? last.tookMs : null
-    return { ...run.report(verdict.valid), verdict, settleTimes: this.#settleTimes, lastSettleMs, closesMs }
+    const lastSettleMs = finalSettle.isSettled ? finalSettle.tookMs : null
+    return { ...run.report(verdict.valid), verdict, settleTimes: this.#settleTimes, lastSettleMs, closeDurationsMs }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -120,7 +122,7 @@ class GroupRun implements AsyncDisposable {
     await Promise.all(this.#members.map((member) => member.kill().catch(() => {})))
   }
 
-  #member(index: number): GroupMember {
+  #createMember(index: number): GroupMember {
     const { directory, sessionTimeoutMs, libraries = ['stratalog'] } = this.#options
     const name = `member-${index + 1}`
     return new GroupMember({
@@ -157,9 +159,9 @@ class GroupRun implements AsyncDisposable {
         members: this.#members,
         coordinator: () => run.cluster.broker(watch.coordinatorId ?? run.cluster.ids[0]!),
       }),
-      recovered: async (after) => {
-        await run.clusterRecovered(after)
-        await this.#settled(watch, after)
+      waitForRecovery: async (after) => {
+        await run.waitForClusterRecovery(after)
+        await this.#waitUntilSettled(watch, after)
       },
       history: this.#history,
       // Hold the last fault until the affected members' sessions have expired, so the group need not wait for them.
@@ -167,11 +169,11 @@ class GroupRun implements AsyncDisposable {
     })
   }
 
-  async #settled(watch: GroupWatch, after: string): Promise<SettleResult> {
-    const settling = await watch.settled(SETTLE_TIMEOUT_MS)
-    if (settling.isSettled) this.#settleTimes.push({ fault: after, tookMs: settling.tookMs })
-    else this.#run.problems.push(notSettled(after, settling, SETTLE_TIMEOUT_MS))
-    return settling
+  async #waitUntilSettled(watch: GroupWatch, after: string): Promise<SettleResult> {
+    const result = await watch.waitUntilSettled(SETTLE_TIMEOUT_MS)
+    if (result.isSettled) this.#settleTimes.push({ fault: after, tookMs: result.tookMs })
+    else this.#run.problems.push(notSettledMessage(after, result, SETTLE_TIMEOUT_MS))
+    return result
   }
 
   #close(): Promise<number[]> {
@@ -195,6 +197,6 @@ class GroupRun implements AsyncDisposable {
   }
 }
 
-function notSettled(after: string, { problems }: SettleResult, limitMs: number): string {
+function notSettledMessage(after: string, { problems }: SettleResult, limitMs: number): string {
   return `the group has not settled ${limitMs} ms after ${after}: ${problems.join('; ')}`
 }

@@ -1,4 +1,4 @@
-/** A client library as the failure suite uses it: to send single values, and to read partitions from any offset. */
+/** A client library as fault-injection runs use it: to send single values, and to read partitions from any offset. */
 
 export const LIBRARY_NAMES = ['stratalog', 'java', 'librdkafka'] as const
 /** Stratalog's own library, or a Kafka client. */
@@ -17,7 +17,7 @@ export type Outcome =
   | {
       readonly kind: 'ok'
       readonly offset: number
-      /** Unset where the protocol does not report it. */
+      /** The durability level of the write. Unset if the protocol does not report it. */
       readonly durability?: string
       /** Epoch of the leader that responded, if known. */
       readonly leader?: number
@@ -48,7 +48,7 @@ export interface ReadBatch
   extends TopicPartition,
     Iterable<{ readonly offset: number; readonly rawValue: Uint8Array | null }> {
   readonly leaderEpoch: number
-  /** Epoch of the leader that served it; unset when unknown. */
+  /** Epoch of the leader that served the batch; unset if unknown. */
   readonly servingEpoch?: number
   /** The offset at which reading continues. */
   readonly nextOffset: number
@@ -62,7 +62,7 @@ export interface ReaderOptions {
 }
 
 export interface Reader extends AsyncDisposable {
-  /** Throws StratalogError, after which a new reader must be opened. */
+  /** Yields the batches read. After it throws a StratalogError, a new reader must be opened. */
   batches(): AsyncIterable<ReadBatch>
   /** Must be called between two batches. */
   seek(target: TopicPartition, offset: number): Promise<void>

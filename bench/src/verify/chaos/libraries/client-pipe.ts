@@ -12,8 +12,8 @@ export class ClientPipe {
   readonly responses: AsyncIterable<string>
 
   constructor({ command, env }: ProgramCommand, args: readonly string[]) {
-    const [file, ...rest] = [...command, ...args]
-    const child = spawn(...killedWithParent(file!, rest), {
+    const [file, ...commandArgs] = [...command, ...args]
+    const child = spawn(...killedWithParent(file!, commandArgs), {
       stdio: ['pipe', 'pipe', 'inherit'],
       env: { ...process.env, ...env },
     })
@@ -28,10 +28,10 @@ export class ClientPipe {
     this.#child.stdin?.write(`${words.join(' ')}\n`)
   }
 
-  /** Closes its input and waits for it to exit. */
+  /** Closes the program's standard input and waits for the program to exit. */
   async close(): Promise<void> {
     this.#child.stdin?.end()
-    // Unread output would keep it from exiting.
+    // Drain the output, because unread output would keep the program from exiting.
     this.#child.stdout?.resume()
     await this.#exited
   }

@@ -104,7 +104,7 @@ class PipedReader implements Reader {
       'client.id': clientId,
       'enable.auto.commit': false,
       'isolation.level': 'read_committed',
-      // An offset reached by reading must exist: an automatic reset would hide that it does not.
+      // An offset reached by reading must still exist. An automatic reset would hide the error if it does not.
       'auto.offset.reset': program === 'java' ? 'none' : 'error',
       ...(program === 'java' ? {} : { 'group.id': clientId }),
     }
@@ -117,7 +117,7 @@ class PipedReader implements Reader {
     let batch = null as PolledBatch | null
     for await (const line of this.#pipe.responses) {
       const [kind, ...words] = line.split(' ')
-      if (kind === 'error') throw readingError(words)
+      if (kind === 'error') throw parseReadError(words)
       if (kind === 'record') {
         const record = recordOf(words)
         if (batch?.add(record) === true) continue
@@ -148,7 +148,7 @@ class PipedReader implements Reader {
   }
 }
 
-function readingError([name = '', topic = '', partition = '', ...text]: readonly string[]): StratalogError {
+function parseReadError([name = '', topic = '', partition = '', ...text]: readonly string[]): StratalogError {
   const message = `${name}: ${text.join(' ')}`
   if (name !== 'OFFSET_OUT_OF_RANGE') return new StratalogError('NETWORK_EXCEPTION', message)
   return new StratalogError('OFFSET_OUT_OF_RANGE', message, { topic, partition: Number(partition) })

@@ -3,7 +3,7 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer, isStratalogError, type Producer } from '@stratalog/producer'
 import type { ClientLibrary, Outcome, Sender, SenderOptions, SentRecord } from './client-library.ts'
 
-/** Idle time after which a consumer closes a connection. A paused broker neither responds nor closes it. */
+/** Idle time after which a consumer closes a connection. This detects a paused broker, which keeps it open. */
 const STALL_TIMEOUT_MS = 5000
 const REQUEST_TIMEOUT_MS = 10_000
 
@@ -18,7 +18,7 @@ const DEFINITE_FAILURES: ReadonlySet<string> = new Set([
 /** Errors from which the producer does not recover. */
 const FATAL_FAILURES: ReadonlySet<string> = new Set(['CLIENT_CLOSED', 'INVALID_PRODUCER_EPOCH', 'UNKNOWN_PRODUCER_ID'])
 
-export const ownLibrary: ClientLibrary = {
+export const stratalogLibrary: ClientLibrary = {
   toleratesFailures: true,
   openSender: (options) => new StratalogSender(options),
   openReader: async ({ bootstrap, clientId, partitions, signal }) => {

@@ -1,4 +1,4 @@
-/** Groups the records that a client program has polled and printed into batches. */
+/** Builds batches from the individual records that a client program prints after a poll. */
 import type { ReadBatch, TopicPartition } from './client-library.ts'
 
 interface PolledRecord extends TopicPartition {
@@ -41,7 +41,7 @@ export class PolledBatch implements ReadBatch {
   }
 }
 
-/** @param words the fields of a "record" response */
+/** Parses the fields of a `record` response line. */
 export function recordOf([topic = '', partition, offset, leaderEpoch, value = '']: readonly string[]): PolledRecord {
   return {
     topic,

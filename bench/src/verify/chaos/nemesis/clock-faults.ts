@@ -10,7 +10,7 @@ export interface ClockFaultContext {
 }
 
 const HOUR_SECONDS = 3600
-const OFFSETS = [-HOUR_SECONDS, 0, HOUR_SECONDS]
+const CLOCK_OFFSETS_SECONDS = [-HOUR_SECONDS, 0, HOUR_SECONDS]
 const PAUSE_MS_MAX = 1000
 
 export const CLOCK_FAULTS: Readonly<Record<string, FaultKind<ClockFaultContext>>> = {
@@ -20,7 +20,7 @@ export const CLOCK_FAULTS: Readonly<Record<string, FaultKind<ClockFaultContext>>
     holdMsMax: 12_000,
     begin: async ({ clocks, random }) => {
       if (clocks === null) throw new Error('there are no clocks to set')
-      const jump = (name: string): void => clocks.set(name, pick(random, OFFSETS))
+      const jump = (name: string): void => clocks.set(name, pick(random, CLOCK_OFFSETS_SECONDS))
       for (const name of clocks.names) jump(name)
       const stopping = new AbortController()
       const jumping = (async () => {

@@ -6,14 +6,14 @@ import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import type { WatchedPartition } from '../broker/cluster-health.ts'
 import { type ActiveFault, type FaultContext, type FaultKind, pick, randomLeader } from './fault.ts'
 
-const DISK = { brokersMin: 3, holdMsMin: 1000, holdMsMax: 6000 } as const
+const DISK_FAULT_DEFAULTS = { brokersMin: 3, holdMsMin: 1000, holdMsMax: 6000 } as const
 
 /** Maximum time until a flipped bit is detected, ms. Scrubbing all segments takes seconds. */
 const DETECTION_TIMEOUT_MS = 180_000
 
 export const DISK_FAULTS = {
   'disk-full': {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: "a broker's disk is full",
     begin: async (context) => {
       const broker = await randomLeader(context)
@@ -22,7 +22,7 @@ export const DISK_FAULTS = {
     },
   },
   'slow-disk': {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: 'each fsync of a broker takes 100 to 600 ms longer',
     begin: async (context) => {
       const broker = await randomLeader(context)
@@ -32,7 +32,7 @@ export const DISK_FAULTS = {
     },
   },
   'sync-fails': {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: 'every fsync of a broker fails with EIO; it is killed and started afterwards',
     destroysData: true,
     holdMsMax: 3000,
@@ -66,7 +66,7 @@ export const DISK_FAULTS = {
     },
   },
   'flip-down': {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: 'a bit flips in a segment of a broker that is down; no client reads it, so the broker must detect it',
     destroysData: true,
     holdMsMin: 100,
@@ -84,7 +84,7 @@ export const DISK_FAULTS = {
     },
   },
   'flip-up': {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: 'a bit flips in a segment of a running broker; no client reads it, so the broker must detect it',
     destroysData: true,
     begin: async (context) => {
@@ -94,36 +94,36 @@ export const DISK_FAULTS = {
     },
   },
   truncate: {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: 'a segment of a broker that is down is truncated',
     destroysData: true,
     holdMsMin: 100,
     holdMsMax: 1000,
-    begin: async (context) => whileDown(context, (broker) => truncateSegment(broker, context)),
+    begin: async (context) => killAndCorrupt(context, (broker) => truncateSegment(broker, context)),
   },
   wipe: {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: "a broker's data directory is deleted",
     destroysData: true,
     begin: async (context) =>
-      whileDown(context, async (broker) => {
+      killAndCorrupt(context, async (broker) => {
         await rm(broker.options.dataDir, { recursive: true, force: true })
         return 'data directory deleted'
       }),
   },
   'lost-partition': {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: 'the directory of one partition of a broker is deleted',
     destroysData: true,
     begin: async (context) =>
-      whileDown(context, async (broker) => {
+      killAndCorrupt(context, async (broker) => {
         const directory = directoryOf(broker, pick(context.random, context.partitions))
         await rm(directory, { recursive: true, force: true })
         return `${directory} deleted`
       }),
   },
   'stale-disk': {
-    ...DISK,
+    ...DISK_FAULT_DEFAULTS,
     text: "a broker's data directory is replaced by a copy from some seconds before",
     destroysData: true,
     holdMsMin: 2000,
@@ -152,14 +152,14 @@ async function heal(broker: ChaosBroker): Promise<void> {
   broker.setExitExpected(false)
 }
 
-async function whileDown(
+async function killAndCorrupt(
   context: FaultContext,
   corrupt: (broker: ChaosBroker) => Promise<string>,
 ): Promise<ActiveFault> {
   const broker = pick(context.random, context.cluster.brokers)
   await broker.kill()
-  const what = await corrupt(broker)
-  return { detail: `${broker.name}: ${what}`, end: () => broker.start() }
+  const description = await corrupt(broker)
+  return { detail: `${broker.name}: ${description}`, end: () => broker.start() }
 }
 
 function directoryOf(broker: ChaosBroker, { topic, partition }: WatchedPartition): string {
@@ -176,8 +176,8 @@ async function randomSegment(
   const files = await Promise.all(
     names.map(async (name) => ({ path: join(directory, name), bytes: (await stat(join(directory, name))).size })),
   )
-  const filled = files.filter(({ bytes }) => bytes > 0)
-  return filled.length === 0 ? null : pick(context.random, filled)
+  const nonEmpty = files.filter(({ bytes }) => bytes > 0)
+  return nonEmpty.length === 0 ? null : pick(context.random, nonEmpty)
 }
 
 /** The byte in which a bit was flipped, with its new value. */

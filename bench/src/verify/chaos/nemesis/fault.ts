@@ -6,7 +6,7 @@ import type { WatchedPartition } from '../broker/cluster-health.ts'
 export interface FaultContext {
   readonly cluster: ChaosCluster
   readonly partitions: readonly WatchedPartition[]
-  /** Draws from [0, 1). */
+  /** Returns a seeded random number in [0, 1). */
   readonly random: () => number
   /** A directory for copies; empty, and removed after the fault. */
   readonly scratch: string
@@ -20,6 +20,7 @@ export interface ActiveFault {
 }
 
 export interface FaultKind<Context = FaultContext> {
+  /** A description of the fault. */
   readonly text: string
   /** Minimum cluster size for this fault. Default: 1. */
   readonly brokersMin?: number
@@ -28,6 +29,7 @@ export interface FaultKind<Context = FaultContext> {
    * damaged replica must be rebuilt before the next such fault.
    */
   readonly destroysData?: boolean
+  /** The fault lasts for a random time between `holdMsMin` and `holdMsMax`. */
   readonly holdMsMin: number
   readonly holdMsMax: number
   readonly begin: (context: Context) => Promise<ActiveFault>
@@ -59,19 +61,19 @@ interface FaultyProcess {
 }
 
 /** Kills all processes simultaneously with SIGKILL, and restarts them when the fault ends. */
-export async function killed(...processes: readonly FaultyProcess[]): Promise<ActiveFault> {
+export async function injectKill(...processes: readonly FaultyProcess[]): Promise<ActiveFault> {
   await Promise.all(processes.map((each) => each.kill()))
-  return startedLater(processes)
+  return restartOnFaultEnd(processes)
 }
 
 /** Stops the process with SIGTERM, and restarts it when the fault ends. */
-export async function stopped(process: FaultyProcess): Promise<ActiveFault> {
+export async function injectStop(process: FaultyProcess): Promise<ActiveFault> {
   await process.stop()
-  return startedLater([process])
+  return restartOnFaultEnd([process])
 }
 
 /** Pauses the processes with SIGSTOP, and resumes them when the fault ends. */
-export function paused(...processes: readonly FaultyProcess[]): ActiveFault {
+export function injectPause(...processes: readonly FaultyProcess[]): ActiveFault {
   for (const process of processes) process.pause()
   return {
     detail: namesOf(processes),
@@ -94,7 +96,7 @@ export async function rollingRestart(
   return { detail: namesOf(processes), end: async () => {} }
 }
 
-function startedLater(processes: readonly FaultyProcess[]): ActiveFault {
+function restartOnFaultEnd(processes: readonly FaultyProcess[]): ActiveFault {
   return {
     detail: namesOf(processes),
     end: async () => {

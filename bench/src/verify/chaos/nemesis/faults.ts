@@ -26,7 +26,9 @@ export interface PlannedFault {
   readonly name: string
   /** Seeds the random choices of this fault. */
   readonly seed: number
+  /** How long the fault lasts. */
   readonly holdMs: number
+  /** The pause between this fault and the next. */
   readonly restMs: number
   /** Whether the next fault waits until the cluster has recovered. */
   readonly waitsForHealth: boolean
@@ -37,20 +39,20 @@ const REST_MS_MAX = 2000
 /** Returns the names of the faults that apply to a cluster of this size. Throws on an unknown name. */
 export function chooseFaults(names: readonly string[] | null, brokerCount: number): string[] {
   checkFaultNames(names ?? [], Object.keys(FAULTS), (name) => name in FAULTS_BY_NAME)
-  const possible = (names ?? Object.keys(FAULTS)).filter(
+  const applicable = (names ?? Object.keys(FAULTS)).filter(
     (name) => (FAULTS_BY_NAME[name]!.brokersMin ?? 1) <= brokerCount,
   )
-  if (possible.length === 0) throw new Error(`none of the faults suits ${brokerCount} brokers`)
-  return possible
+  if (applicable.length === 0) throw new Error(`none of the faults suits ${brokerCount} brokers`)
+  return applicable
 }
 
 export function checkFaultNames(
   names: readonly string[],
-  drawn: readonly string[],
+  suggestedNames: readonly string[],
   isKnown: (name: string) => boolean,
 ): void {
   for (const name of names) {
-    if (!isKnown(name)) throw new Error(`unknown fault ${name}; valid faults: ${drawn.join(', ')}`)
+    if (!isKnown(name)) throw new Error(`unknown fault ${name}; valid faults: ${suggestedNames.join(', ')}`)
   }
 }
 

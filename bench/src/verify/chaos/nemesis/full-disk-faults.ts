@@ -1,4 +1,4 @@
-/** Fills disks completely with files of another program; then frees the space and restarts all brokers. */
+/** Fills disks completely, as another program's files might. Then frees the space and restarts all brokers. */
 import { mkdir, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -38,8 +38,10 @@ export const MEMBERSHIP_FAULTS = {
       if (isStopped) await broker.stop()
       const end = async (): Promise<void> => {
         await broker.start()
-        const stuck = await retryOperation(() => admin.drainBroker(broker.brokerId, { undo: true }, CALL_OPTIONS))
-        if (stuck !== '') throw new Error(`${broker.name} could not be returned to service${stuck}`)
+        const undoRejection = await retryOperation(() =>
+          admin.drainBroker(broker.brokerId, { undo: true }, CALL_OPTIONS),
+        )
+        if (undoRejection !== '') throw new Error(`${broker.name} could not be returned to service${undoRejection}`)
       }
       return { detail: `${broker.name}${rejection}${isStopped ? ', stopped' : ''}`, end }
     },

@@ -1,8 +1,15 @@
 /** Faults of the links between brokers, through the proxy. */
-import { between, isolated, type LinkFault, type LinkRule, majoritiesRing, oneWay } from '../network/link-rules.ts'
+import {
+  faultsBetween,
+  isolated,
+  type LinkFault,
+  type LinkRule,
+  majoritiesRing,
+  oneWay,
+} from '../network/link-rules.ts'
 import { type ActiveFault, type FaultContext, type FaultKind, pick, randomLeader, shuffled } from './fault.ts'
 
-const LINKS = { brokersMin: 3, holdMsMin: 1500, holdMsMax: 8000 } as const
+const LINK_FAULT_DEFAULTS = { brokersMin: 3, holdMsMin: 1500, holdMsMax: 8000 } as const
 
 function randomCutRule(random: () => number): LinkRule {
   return random() < 0.5 ? { isCut: true } : { isRefused: true }
@@ -10,7 +17,7 @@ function randomCutRule(random: () => number): LinkRule {
 
 export const NETWORK_FAULTS = {
   cut: {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'the leader of a partition cut off from all other brokers',
     begin: async (context) => {
       const { brokerId: broker } = await randomLeader(context)
@@ -22,7 +29,7 @@ export const NETWORK_FAULTS = {
     },
   },
   'one-way-in': {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'a broker receives nothing from others, and all receive from it',
     begin: async (context) => {
       const { brokerId: broker } = await randomLeader(context)
@@ -30,7 +37,7 @@ export const NETWORK_FAULTS = {
     },
   },
   'one-way-out': {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'a broker receives from all others, and none receives from it',
     begin: async (context) => {
       const { brokerId: broker } = await randomLeader(context)
@@ -38,7 +45,7 @@ export const NETWORK_FAULTS = {
     },
   },
   ring: {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'each broker reaches a majority, but each a different one',
     begin: async (context) => {
       const ring = shuffled(context.random, context.cluster.ids)
@@ -46,16 +53,16 @@ export const NETWORK_FAULTS = {
     },
   },
   split: {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'no broker reaches another one: there is no majority',
     holdMsMax: 4000,
     begin: async (context) => {
       const { ids } = context.cluster
-      return applyLinkFaults(context, between(ids, ids, randomCutRule(context.random)), 'all brokers isolated')
+      return applyLinkFaults(context, faultsBetween(ids, ids, randomCutRule(context.random)), 'all brokers isolated')
     },
   },
   slow: {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'all links of a broker have high latency and jitter',
     begin: async (context) => {
       const { random, cluster } = context
@@ -65,16 +72,16 @@ export const NETWORK_FAULTS = {
     },
   },
   lossy: {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'links with retransmission delays and occasional connection resets',
     begin: async (context) => {
       const { ids } = context.cluster
       const rule = { stallChance: 0.05, stallMs: 300, resetChance: 0.002 }
-      return applyLinkFaults(context, between(ids, ids, rule), 'all links')
+      return applyLinkFaults(context, faultsBetween(ids, ids, rule), 'all links')
     },
   },
   flapping: {
-    ...LINKS,
+    ...LINK_FAULT_DEFAULTS,
     text: 'a broker repeatedly cut off and reconnected, at intervals close to the election time',
     holdMsMin: 4000,
     holdMsMax: 10_000,

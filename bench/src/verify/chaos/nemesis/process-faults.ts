@@ -1,37 +1,37 @@
 /** Faults of broker processes: kills, pauses, shutdowns and power cuts, of single brokers or of all. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChaosBroker } from '../broker/chaos-broker.ts'
-import { untilHealthy } from '../broker/cluster-health.ts'
+import { pollUntilHealthy } from '../broker/cluster-health.ts'
 import {
   type ActiveFault,
   type FaultContext,
   type FaultKind,
-  killed,
-  paused,
+  injectKill,
+  injectPause,
+  injectStop,
   pick,
   randomLeader,
   rollingRestart,
   shuffled,
-  stopped,
 } from './fault.ts'
 
-const HOLD = { holdMsMin: 500, holdMsMax: 6000 } as const
+const DEFAULT_DURATION = { holdMsMin: 500, holdMsMax: 6000 } as const
 /** Maximum wait for the cluster to recover after each broker of a rolling restart. */
 const RECOVERY_TIMEOUT_MS = 30_000
 
 export const PROCESS_FAULTS = {
   kill: {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'kill -9 of a broker, started again later',
-    begin: ({ cluster, random }) => killed(pick(random, cluster.brokers)),
+    begin: ({ cluster, random }) => injectKill(pick(random, cluster.brokers)),
   },
   'kill-leader': {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'kill -9 of the leader of a partition',
-    begin: async (context) => killed(await randomLeader(context)),
+    begin: async (context) => injectKill(await randomLeader(context)),
   },
   'kill-twice': {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'kill -9 of a broker, and again while it restarts',
     holdMsMax: 1500,
     begin: async ({ cluster, random }) => {
@@ -39,35 +39,35 @@ export const PROCESS_FAULTS = {
       await broker.kill()
       const starting = broker.start().catch(() => {})
       await sleep(100 + random() * 900)
-      const active = await killed(broker)
+      const active = await injectKill(broker)
       await starting
       return active
     },
   },
   'kill-all': {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'kill -9 of all brokers simultaneously',
     holdMsMax: 2000,
-    begin: ({ cluster }) => killed(...cluster.brokers),
+    begin: ({ cluster }) => injectKill(...cluster.brokers),
   },
   'power-loss': {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'the power of all brokers fails: unsynced bytes dropped, the last write torn',
     holdMsMax: 1000,
     begin: powerLoss,
   },
   pause: {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'SIGSTOP of the leader of a partition, past the election timeout',
     holdMsMin: 2000,
-    begin: async (context) => paused(await randomLeader(context)),
+    begin: async (context) => injectPause(await randomLeader(context)),
   },
   hiccup: {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'SIGSTOP of a broker about as long as an election takes',
     holdMsMin: 300,
     holdMsMax: 1500,
-    begin: async ({ cluster, random }) => paused(pick(random, cluster.brokers)),
+    begin: async ({ cluster, random }) => injectPause(pick(random, cluster.brokers)),
   },
   'pause-two': {
     text: 'SIGSTOP of two brokers, resumed one after another',
@@ -76,7 +76,7 @@ export const PROCESS_FAULTS = {
     holdMsMax: 4000,
     begin: async ({ cluster, random }) => {
       const [first, second] = shuffled(random, cluster.brokers) as [ChaosBroker, ChaosBroker]
-      const active = paused(first, second)
+      const active = injectPause(first, second)
       const end = async (): Promise<void> => {
         first.resume()
         await sleep(500)
@@ -86,16 +86,18 @@ export const PROCESS_FAULTS = {
     },
   },
   stop: {
-    ...HOLD,
+    ...DEFAULT_DURATION,
     text: 'SIGTERM of a broker, started again later',
-    begin: async (context) => stopped(await randomLeader(context)),
+    begin: async (context) => injectStop(await randomLeader(context)),
   },
   'rolling-restart': {
     text: 'every broker stopped and started in turn',
     holdMsMin: 0,
     holdMsMax: 500,
     begin: ({ cluster, partitions, random }) =>
-      rollingRestart(shuffled(random, cluster.brokers), () => untilHealthy(cluster, partitions, RECOVERY_TIMEOUT_MS)),
+      rollingRestart(shuffled(random, cluster.brokers), () =>
+        pollUntilHealthy(cluster, partitions, RECOVERY_TIMEOUT_MS),
+      ),
   },
 } as const satisfies Record<string, FaultKind>
 

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { after, before, beforeEach, test } from 'node:test'
 import { until } from '@stratalog/test-support'
 import { FaultProxy } from './fault-proxy.ts'
-import { between, isolated, majoritiesRing, oneWay } from './link-rules.ts'
+import { faultsBetween, isolated, majoritiesRing, oneWay } from './link-rules.ts'
 import { helloBrokerId } from './peer-hello.ts'
 
 /** The first frame of a broker, encoded manually: PeerFrame{hello: PeerHello{protocol_version: 1, broker_id}}. */
@@ -88,7 +88,7 @@ test('the end of a connection does not pass a cut link', async () => {
   await until(() => heard() !== '')
   const connections = () => new Promise<number>((resolve) => echo.getConnections((_, count) => resolve(count)))
   const countBefore = await connections()
-  proxy.setRules(between([1], [2], { isCut: true }))
+  proxy.setRules(faultsBetween([1], [2], { isCut: true }))
   socket.destroy()
   await once(socket, 'close')
   assert.equal(await connections(), countBefore)
@@ -105,7 +105,7 @@ test('the end of a connection does not pass a cut link', async () => {
 test('a refused link resets open connections and refuses new ones', async () => {
   const { socket, heard } = await peer(1)
   await until(() => heard() !== '')
-  proxy.setRules(between([1], [2], { isRefused: true }))
+  proxy.setRules(faultsBetween([1], [2], { isRefused: true }))
   await until(() => socket.destroyed)
   const again = await peer(1)
   await until(() => again.socket.destroyed)

@@ -11,7 +11,9 @@ import { helloBrokerId } from './peer-hello.ts'
 
 export interface ProxyTarget {
   readonly brokerId: number
+  /** The port on which the proxy accepts connections for this broker; 0 selects a free port. */
   readonly listenPort: number
+  /** The broker's own peer port. */
   readonly port: number
 }
 

@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net'
 import type { LinkRule } from './link-rules.ts'
 
-const HELD_BYTES_MAX = 1024 * 1024
+const BUFFERED_BYTES_MAX = 1024 * 1024
 
 interface Chunk {
   readonly bytes: Buffer
@@ -17,8 +17,8 @@ export class LinkPump {
   readonly #from: Socket
   readonly #to: Socket
   readonly #rule: () => LinkRule
-  readonly #held: Chunk[] = []
-  #heldBytes = 0
+  readonly #buffered: Chunk[] = []
+  #bufferedBytes = 0
   #timer: NodeJS.Timeout | null = null
   #isEnded = false
 
@@ -42,10 +42,10 @@ export class LinkPump {
     }
     const stallMs = chance(rule.stallChance) ? (rule.stallMs ?? 0) : 0
     const delayMs = (rule.delayMs ?? 0) + Math.random() * (rule.jitterMs ?? 0) + stallMs
-    const dueMs = Math.max(performance.now() + delayMs, this.#held.at(-1)?.dueMs ?? 0)
-    this.#held.push({ bytes, dueMs })
-    this.#heldBytes += bytes.length
-    if (this.#heldBytes > HELD_BYTES_MAX) this.#from.pause()
+    const dueMs = Math.max(performance.now() + delayMs, this.#buffered.at(-1)?.dueMs ?? 0)
+    this.#buffered.push({ bytes, dueMs })
+    this.#bufferedBytes += bytes.length
+    if (this.#bufferedBytes > BUFFERED_BYTES_MAX) this.#from.pause()
     this.forwardDue()
   }
 
@@ -59,13 +59,13 @@ export class LinkPump {
     }
     if (rule.isCut === true) return
     const nowMs = performance.now()
-    while (this.#held.length > 0 && this.#held[0]!.dueMs <= nowMs && !this.#to.writableNeedDrain) {
-      const { bytes } = this.#held.shift()!
-      this.#heldBytes -= bytes.length
+    while (this.#buffered.length > 0 && this.#buffered[0]!.dueMs <= nowMs && !this.#to.writableNeedDrain) {
+      const { bytes } = this.#buffered.shift()!
+      this.#bufferedBytes -= bytes.length
       if (this.#to.writable) this.#to.write(bytes)
     }
-    if (this.#heldBytes <= HELD_BYTES_MAX && !this.#isEnded) this.#from.resume()
-    const next = this.#held[0]
+    if (this.#bufferedBytes <= BUFFERED_BYTES_MAX && !this.#isEnded) this.#from.resume()
+    const next = this.#buffered[0]
     if (next === undefined) {
       // Forward the close only after all bytes, and never over a link that is cut.
       if (this.#isEnded) this.#to.destroy()

@@ -27,20 +27,20 @@ export interface LinkFault {
   readonly rule: LinkRule
 }
 
-/** Both directions between each of `these` and each of `those`. */
-export function between(these: readonly number[], those: readonly number[], rule: LinkRule): LinkFault[] {
-  return these.flatMap((a) => those.filter((b) => b !== a).flatMap((b) => [fault(a, b, rule), fault(b, a, rule)]))
+/** Applies the rule in both directions between each broker of `sideA` and each broker of `sideB`. */
+export function faultsBetween(sideA: readonly number[], sideB: readonly number[], rule: LinkRule): LinkFault[] {
+  return sideA.flatMap((a) => sideB.filter((b) => b !== a).flatMap((b) => [fault(a, b, rule), fault(b, a, rule)]))
 }
 
 export function isolated(broker: number, all: readonly number[], rule: LinkRule): LinkFault[] {
-  return between(
+  return faultsBetween(
     [broker],
     all.filter((other) => other !== broker),
     rule,
   )
 }
 
-/** The broker receives nothing (`in`), or no other receives anything from it (`out`). */
+/** Applies the rule to all links that lead to the broker (`in`), or to all links that lead from it (`out`). */
 export function oneWay(broker: number, all: readonly number[], direction: 'in' | 'out', rule: LinkRule): LinkFault[] {
   return all
     .filter((other) => other !== broker)
@@ -53,11 +53,11 @@ export function oneWay(broker: number, all: readonly number[], direction: 'in' |
  */
 export function majoritiesRing(ring: readonly number[], rule: LinkRule): LinkFault[] {
   const count = ring.length
-  if (count <= 3) return between([ring[0]!], [ring[1]!], rule)
+  if (count <= 3) return faultsBetween([ring[0]!], [ring[1]!], rule)
   const reach = Math.floor(count / 4)
-  return ring.flatMap((from, at) =>
-    ring.flatMap((to, other) => {
-      const distance = Math.min((at - other + count) % count, (other - at + count) % count)
+  return ring.flatMap((from, fromIndex) =>
+    ring.flatMap((to, toIndex) => {
+      const distance = Math.min((fromIndex - toIndex + count) % count, (toIndex - fromIndex + count) % count)
       return distance > reach ? [fault(from, to, rule)] : []
     }),
   )

@@ -18,37 +18,37 @@ export function helloBrokerId(bytes: Buffer): number | 'more' | 'unknown' {
   const headerBytes = bytes.readUInt32BE(4)
   if (frameBytes > FRAME_BYTES_MAX || headerBytes > frameBytes) return 'unknown'
   if (bytes.length < PREFIX_BYTES + headerBytes) return 'more'
-  const hello = field(bytes.subarray(PREFIX_BYTES, PREFIX_BYTES + headerBytes), HELLO_FIELD)
+  const hello = readField(bytes.subarray(PREFIX_BYTES, PREFIX_BYTES + headerBytes), HELLO_FIELD)
   if (!(hello instanceof Buffer)) return 'unknown'
-  const brokerId = field(hello, BROKER_ID_FIELD)
+  const brokerId = readField(hello, BROKER_ID_FIELD)
   // Protobuf omits fields whose value is 0.
   if (brokerId === null) return 0
   return typeof brokerId === 'number' ? brokerId : 'unknown'
 }
 
-/** A varint or length-delimited field of a protobuf message; null when it is not there. */
-function field(message: Buffer, wanted: number): number | Buffer | null {
-  let at = 0
+/** Reads a varint or length-delimited field of a protobuf message. Returns null if the field is absent. */
+function readField(message: Buffer, fieldNumber: number): number | Buffer | null {
+  let position = 0
   const varint = (): number => {
     let value = 0
     let scale = 1
     for (;;) {
-      const byte = message[at++] ?? 0
+      const byte = message[position++] ?? 0
       value += (byte & 0x7f) * scale
       if (byte < 0x80) return value
       scale *= 128
     }
   }
-  while (at < message.length) {
+  while (position < message.length) {
     const tag = varint()
     let value: number | Buffer
     if ((tag & 7) === 0) value = varint()
     else if ((tag & 7) === 2) {
       const length = varint()
-      value = message.subarray(at, at + length)
-      at += length
+      value = message.subarray(position, position + length)
+      position += length
     } else return null
-    if (tag >>> 3 === wanted) return value
+    if (tag >>> 3 === fieldNumber) return value
   }
   return null
 }

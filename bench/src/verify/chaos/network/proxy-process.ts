@@ -10,7 +10,7 @@ const EXTENSION = import.meta.filename.slice(-3)
 
 type Ports = Readonly<Record<number, number>>
 
-/** Commands are acknowledged in order. */
+/** Controls the proxy process, which acknowledges commands in order. */
 export class ProxyProcess {
   readonly #child: ChildProcess
   #waiting: { readonly resolve: (ports: Ports) => void; readonly reject: (error: Error) => void }[] = []

@@ -1,6 +1,6 @@
 /**
- * Events of a queue run, in one NDJSON file per process. Times are milliseconds of the host's monotonic clock, which
- * all processes share.
+ * Events of a work queue fault-injection run, in one NDJSON file per process. Times are milliseconds of the host's
+ * monotonic clock, which all processes share.
  *
  * Each job carries its number in its value. Its id (partition and offset) distinguishes two records of the same job.
  */
@@ -21,7 +21,7 @@ export interface SeenDelivery {
   readonly serial: number
 }
 
-export type JobEnd = 'done' | 'retry' | 'fail'
+export type JobOutcome = 'done' | 'retry' | 'fail'
 
 export type JobEvent = Timed &
   (
@@ -30,10 +30,10 @@ export type JobEvent = Timed &
     | { readonly kind: 'stored'; readonly job: number }
     | ({ readonly kind: 'begun' } & SeenDelivery)
     /** The worker's outcome for the job; written before it is sent. */
-    | ({ readonly kind: 'ending'; readonly how: JobEnd } & SeenDelivery)
+    | ({ readonly kind: 'ending'; readonly how: JobOutcome } & SeenDelivery)
     /** The broker has responded. `refusal` is its error code, or null if it accepted the outcome. */
-    | ({ readonly kind: 'ended'; readonly how: JobEnd; readonly refusal: string | null } & SeenDelivery)
-    /** The worker was notified that the job goes to another worker. */
+    | ({ readonly kind: 'ended'; readonly how: JobOutcome; readonly refusal: string | null } & SeenDelivery)
+    /** The worker was notified that it has lost the job, which is redelivered to another worker. */
     | ({ readonly kind: 'lost' } & SeenDelivery)
     /** The job was found among the dead letters at the end of the run. */
     | { readonly kind: 'dead'; readonly job: number; readonly attempt: number }
@@ -46,7 +46,7 @@ export type QueueEvent = JobEvent | FaultEvent
 
 export type QueueHistory = HistoryFile<QueueEvent>
 
-/** Unbuffered, so that the events of a killed process are not lost. */
+/** Opens an unbuffered history, so that the events of a killed process are not lost. */
 export function openQueueHistory(path: string): QueueHistory {
   return new HistoryFile<QueueEvent>(path, 0)
 }

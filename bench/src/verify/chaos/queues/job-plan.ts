@@ -5,24 +5,24 @@ export interface PlannedJob {
 }
 
 /** The number of the first probe job. Probes are put after each recovery, to measure the delivery latency. */
-export const FIRST_PROBE = 1_000_000_000
+export const FIRST_PROBE_JOB = 1_000_000_000
 const DELAYED_EVERY = 20
 const DELAY_MS_MIN = 500
 const DELAY_MS_MAX = 4000
 
 /** Returns 0 for a job without delay. */
 export function delayMsOf(job: number): number {
-  if (job >= FIRST_PROBE || job % DELAYED_EVERY !== 0) return 0
+  if (job >= FIRST_PROBE_JOB || job % DELAYED_EVERY !== 0) return 0
   return DELAY_MS_MIN + ((job * 37) % (DELAY_MS_MAX - DELAY_MS_MIN))
 }
 
-/** The worker's outcome for the job, and how long it takes. */
-export function workOn(
+/** Returns the outcome that the worker must produce for this attempt, and how long processing takes. */
+export function plannedWork(
   job: number,
   attempt: number,
-): { readonly how: 'done' | 'throw' | 'fail'; readonly tookMs: number } {
-  if (job >= FIRST_PROBE) return { how: 'done', tookMs: 0 }
-  if (job % 101 === 7) return { how: 'fail', tookMs: 1 }
-  if (job % 41 === 3 && attempt === 1) return { how: 'throw', tookMs: 1 }
-  return { how: 'done', tookMs: job % 97 === 5 ? 400 : job % 8 }
+): { readonly outcome: 'done' | 'throw' | 'fail'; readonly durationMs: number } {
+  if (job >= FIRST_PROBE_JOB) return { outcome: 'done', durationMs: 0 }
+  if (job % 101 === 7) return { outcome: 'fail', durationMs: 1 }
+  if (job % 41 === 3 && attempt === 1) return { outcome: 'throw', durationMs: 1 }
+  return { outcome: 'done', durationMs: job % 97 === 5 ? 400 : job % 8 }
 }

@@ -33,8 +33,8 @@ export function putJobs({ bootstrap, historyPath, queue: name, rate, first, step
   const run = async (): Promise<void> => {
     const startedMs = performance.now()
     for (let sent = 0; !isStopped; await sleep(TICK_MS)) {
-      const due = ((performance.now() - startedMs) * rate) / 1000
-      for (; sent < due && inFlight.size < IN_FLIGHT_MAX; sent++) {
+      const dueCount = ((performance.now() - startedMs) * rate) / 1000
+      for (; sent < dueCount && inFlight.size < IN_FLIGHT_MAX; sent++) {
         const putting = put(first + sent * step).finally(() => inFlight.delete(putting))
         inFlight.add(putting)
       }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { QueueEvent } from './job-event.ts'
-import { FIRST_PROBE } from './job-plan.ts'
+import { FIRST_PROBE_JOB } from './job-plan.ts'
 import { QueueChecker } from './queue-checker.ts'
 
 type Line = readonly [source: string, event: QueueEvent]
@@ -50,7 +50,7 @@ test('two workers have a job at the same time only after a fault', () => {
 
 test('jobs are delivered on time, once, and not too often', () => {
   assert.deepEqual(kindsOf(...put(0, 1, 100), begun('a', 50), ...done('a', 60)), ['too-early'])
-  const job = FIRST_PROBE
+  const job = FIRST_PROBE_JOB
   assert.deepEqual(kindsOf(...put(0, job), begun('a', 2000, job), ...done('a', 2001, job)), ['late'])
   const other = { id: '0@8', attempt: 1, serial: 2 }
   const twice = [...put(0), begun('a', 5), ...done('a', 10), begun('a', 7, 1, other), ...done('a', 8, 1, other)]

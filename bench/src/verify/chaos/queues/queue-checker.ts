@@ -1,9 +1,9 @@
 /**
- * Checks the history of a queue run that ended with an empty queue. A source is one process's history file. The events
- * of a source must be added in order, but the sources may be added in any order.
+ * Checks the history of a work queue fault-injection run that ended with an empty queue. A source is one process's
+ * history file. The events of a source must be added in order, but the sources may be added in any order.
  */
 import type { QueueEvent, SeenDelivery } from './job-event.ts'
-import { FIRST_PROBE } from './job-plan.ts'
+import { FIRST_PROBE_JOB } from './job-plan.ts'
 
 export const QUEUE_VIOLATIONS = {
   'not-done': 'a job that was stored was neither completed nor dead-lettered',
@@ -27,7 +27,7 @@ export interface QueueVerdict {
   }[]
   readonly storedCount: number
   readonly deadCount: number
-  /** Duplicate dead letters: a coordinator may fail between writing a dead letter and recording that. */
+  /** Number of duplicate dead letters. They arise if a coordinator fails after writing one but before recording it. */
   readonly repeatedDeadCount: number
   /** Number of deliveries. */
   readonly deliveryCount: number
@@ -49,8 +49,9 @@ export interface QueueLimits {
 interface Delivery extends SeenDelivery {
   readonly source: string
   readonly begunMs: number
+  /** When the worker chose an outcome or lost the job. Infinity until then. */
   endingMs: number
-  /** Null until the broker has acknowledged that the job is finished. */
+  /** When the broker acknowledged that the job is finished. Null until then. */
   finishedMs: number | null
   isRefused: boolean
   how: 'done' | 'retry' | 'fail' | null
@@ -77,7 +78,7 @@ export class QueueChecker {
   readonly #limits: QueueLimits
   readonly #jobs = new Map<number, JobState>()
   readonly #pauses = new Map<string, Span[]>()
-  readonly #exits = new Map<string, number>()
+  readonly #exitTimesMs = new Map<string, number>()
   readonly #faultSpans: Span[] = []
   readonly #faults: Record<string, number> = {}
   readonly #violations = new Map<QueueViolationKind, { count: number; examples: string[] }>()
@@ -97,8 +98,8 @@ export class QueueChecker {
         break
       case 'begun': {
         const { job, id, attempt, serial } = event
-        const open = { endingMs: Number.POSITIVE_INFINITY, finishedMs: null, isRefused: false, how: null }
-        this.#stateOf(job).deliveries.push({ job, id, attempt, serial, source, begunMs: at, ...open })
+        const initialState = { endingMs: Number.POSITIVE_INFINITY, finishedMs: null, isRefused: false, how: null }
+        this.#stateOf(job).deliveries.push({ job, id, attempt, serial, source, begunMs: at, ...initialState })
         break
       }
       case 'ending':
@@ -129,9 +130,10 @@ export class QueueChecker {
       jobState.deliveries.sort((a, b) => a.begunMs - b.begunMs)
       this.#checkEnd(job, jobState)
       this.#checkDeliveries(job, jobState)
-      const waitMs = job < FIRST_PROBE ? null : this.#waitMs(jobState)
+      const waitMs = job < FIRST_PROBE_JOB ? null : this.#waitMs(jobState)
       if (waitMs !== null) waitsMs.push(waitMs)
-      if (waitMs !== null && waitMs > this.#limits.waitMsMax) this.#violated('late', `job ${job} after ${waitMs} ms`)
+      if (waitMs !== null && waitMs > this.#limits.waitMsMax)
+        this.#recordViolation('late', `job ${job} after ${waitMs} ms`)
       if (jobState.storedMs !== null) storedCount++
       if (jobState.dead.length > 0) deadCount++
       repeatedDeadCount += Math.max(0, jobState.dead.length - 1)
@@ -157,13 +159,13 @@ export class QueueChecker {
   #checkEnd(job: number, { storedMs, deliveries, dead }: JobState): void {
     const isDone = deliveries.some(({ how, isRefused }) => how === 'done' && !isRefused)
     if (storedMs !== null && !isDone && dead.length === 0) {
-      this.#violated('not-done', `job ${job}, ${textOf(deliveries)}`)
+      this.#recordViolation('not-done', `job ${job}, ${describeDeliveries(deliveries)}`)
     }
     const ids = new Set(deliveries.map(({ id }) => id))
-    if (ids.size > 1) this.#violated('put-twice', `job ${job}, ${textOf(deliveries)}`)
+    if (ids.size > 1) this.#recordViolation('put-twice', `job ${job}, ${describeDeliveries(deliveries)}`)
     const hasFailed = deliveries.some(({ how }) => how === 'fail')
     const isEarly = dead.some(({ attempt }) => attempt < this.#limits.attemptsMax)
-    if (isEarly && !hasFailed) this.#violated('dead-early', `job ${job}, ${textOf(deliveries)}`)
+    if (isEarly && !hasFailed) this.#recordViolation('dead-early', `job ${job}, ${describeDeliveries(deliveries)}`)
   }
 
   #checkDeliveries(job: number, { putMs, delayMs, deliveries }: JobState): void {
@@ -172,21 +174,27 @@ export class QueueChecker {
     const finishedMs = Math.min(...finished.map((each) => each.finishedMs!))
     const isTooOften = deliveries.some(({ attempt }) => attempt > attemptsMax)
     if (isTooOften || deliveries.length > attemptsMax + this.#faultSpans.length) {
-      this.#violated('too-often', `job ${job}, ${textOf(deliveries)}`)
+      this.#recordViolation('too-often', `job ${job}, ${describeDeliveries(deliveries)}`)
     }
     for (const [index, delivery] of deliveries.entries()) {
       const { begunMs, source } = delivery
       if (delayMs > 0 && begunMs < putMs + delayMs - CLOCK_TOLERANCE_MS) {
-        this.#violated('too-early', `job ${job}, ${delayMs - (begunMs - putMs)} ms`)
+        this.#recordViolation('too-early', `job ${job}, ${delayMs - (begunMs - putMs)} ms`)
       }
       // A resumed worker may start a job that it received before the pause.
       if (begunMs > finishedMs && !this.#wasPaused(source, finishedMs, begunMs)) {
-        this.#violated('done-again', `job ${job}, finished at ${finishedMs.toFixed(0)}: ${textOf(deliveries)}`)
+        this.#recordViolation(
+          'done-again',
+          `job ${job}, finished at ${finishedMs.toFixed(0)}: ${describeDeliveries(deliveries)}`,
+        )
       }
       const previous = deliveries[index - 1]
       if (previous === undefined || this.#overlapsFault(previous.begunMs, begunMs)) continue
-      const previousEndMs = Math.min(previous.endingMs, this.#exits.get(previous.source) ?? Number.POSITIVE_INFINITY)
-      if (previousEndMs > begunMs) this.#violated('two-holders', `job ${job}, ${textOf(deliveries)}`)
+      const previousEndMs = Math.min(
+        previous.endingMs,
+        this.#exitTimesMs.get(previous.source) ?? Number.POSITIVE_INFINITY,
+      )
+      if (previousEndMs > begunMs) this.#recordViolation('two-holders', `job ${job}, ${describeDeliveries(deliveries)}`)
     }
   }
 
@@ -200,7 +208,7 @@ export class QueueChecker {
   #recordProcessChange(source: string, what: string, at: number): void {
     const pauses = this.#pauses.get(source) ?? []
     this.#pauses.set(source, pauses)
-    if (what === 'killed' || what === 'stopped') this.#exits.set(source, at)
+    if (what === 'killed' || what === 'stopped') this.#exitTimesMs.set(source, at)
     else if (what === 'paused') pauses.push({ fromMs: at, toMs: Number.POSITIVE_INFINITY })
     else if (what === 'resumed') pauses.at(-1)!.toMs = at
   }
@@ -221,7 +229,7 @@ export class QueueChecker {
     return jobState
   }
 
-  #violated(kind: QueueViolationKind, example: string): void {
+  #recordViolation(kind: QueueViolationKind, example: string): void {
     const found = this.#violations.get(kind) ?? { count: 0, examples: [] }
     this.#violations.set(kind, found)
     found.count++
@@ -229,7 +237,7 @@ export class QueueChecker {
   }
 }
 
-function textOf(deliveries: readonly Delivery[]): string {
+function describeDeliveries(deliveries: readonly Delivery[]): string {
   const texts = deliveries.map(({ source, id, attempt, begunMs, how, isRefused }) => {
     return `${id} attempt ${attempt} at ${begunMs.toFixed(0)} by ${source}: ${how ?? 'open'}${isRefused ? ', refused' : ''}`
   })

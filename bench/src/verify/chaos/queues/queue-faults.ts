@@ -1,4 +1,4 @@
-/** Faults of a queue run, which affect its workers, brokers and their links, or the queue's coordinator. */
+/** Faults for the `queues` scenario. They affect workers, brokers and their links, or the queue's coordinator. */
 
 import { type GroupFaultContext, groupFaults } from '../groups/group-faults.ts'
 import type { FaultKind } from '../nemesis/fault.ts'

@@ -9,7 +9,7 @@ export function renderQueueReport(report: QueueReport): string {
   const { storedCount, deliveryCount, repeatedCount, deadCount, repeatedDeadCount, waitsMs, violations } = verdict
   const counts = Object.values(verdict.faults)
   const faultCount = counts.reduce((sum, count) => sum + count, 0)
-  const waitMs = (share: number): string => (waitsMs.length === 0 ? '-' : percentile(waitsMs, share).toFixed(0))
+  const waitMs = (quantile: number): string => (waitsMs.length === 0 ? '-' : percentile(waitsMs, quantile).toFixed(0))
   const lines = [
     faultsLine(report, faultCount, counts.length),
     `${storedCount} jobs put, delivered ${deliveryCount} times: ${repeatedCount} done more than once, ${deadCount} dead, ${repeatedDeadCount} of them twice`,

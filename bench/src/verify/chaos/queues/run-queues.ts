@@ -19,7 +19,7 @@ import type { GroupFaultContext } from '../groups/group-faults.ts'
 import { GroupMember } from '../groups/members.ts'
 import { checkFaultNames } from '../nemesis/faults.ts'
 import { openQueueHistory, type QueueHistory, readQueueHistory } from './job-event.ts'
-import { FIRST_PROBE, type PlannedJob } from './job-plan.ts'
+import { FIRST_PROBE_JOB, type PlannedJob } from './job-plan.ts'
 import { QueueChecker, type QueueVerdict } from './queue-checker.ts'
 import { queueFaults } from './queue-faults.ts'
 
@@ -69,7 +69,7 @@ class QueueRun implements AsyncDisposable {
   readonly #groups: GroupCaller
   readonly #workers: readonly GroupMember[]
   #coordinator: ChaosBroker
-  #probe = FIRST_PROBE
+  #nextProbeJob = FIRST_PROBE_JOB
 
   constructor(options: QueueRunOptions, run: FaultRun) {
     const { client } = run.cluster
@@ -78,7 +78,7 @@ class QueueRun implements AsyncDisposable {
     this.#history = openQueueHistory(run.historyPath('run'))
     this.#queue = createQueue<PlannedJob>(client, QUEUE, { partitionCount: options.partitionCount })
     this.#groups = new GroupCaller(client)
-    this.#workers = Array.from({ length: options.workerCount }, (_, index) => this.#worker(index))
+    this.#workers = Array.from({ length: options.workerCount }, (_, index) => this.#createWorker(index))
     this.#coordinator = run.cluster.brokers[0]!
   }
 
@@ -87,7 +87,7 @@ class QueueRun implements AsyncDisposable {
     const { rate, lockMs, faults } = this.#options
     // Creates the queue with its partitions.
     await this.#queue.putMany([])
-    await run.clusterRecovered('the start')
+    await run.waitForClusterRecovery('the start')
     await Promise.all(this.#workers.map((worker) => worker.start()))
     const producers = await Promise.all(
       Array.from({ length: PRODUCER_COUNT }, (_, first) => {
@@ -109,7 +109,7 @@ class QueueRun implements AsyncDisposable {
       names,
       kinds,
       contextOf: (context) => ({ ...context, members: this.#workers, coordinator: () => this.#coordinator }),
-      recovered: (after) => this.#recoverAndProbe(after),
+      waitForRecovery: (after) => this.#recoverAndProbe(after),
       history: this.#history,
     })
     await run.cluster.heal()
@@ -135,14 +135,14 @@ class QueueRun implements AsyncDisposable {
     await Promise.all(this.#workers.map((worker) => worker.kill().catch(() => {})))
   }
 
-  #worker(index: number): GroupMember {
+  #createWorker(index: number): GroupMember {
     const name = `worker-${index + 1}`
     const { directory, lockMs } = this.#options
     const { bootstrap } = this.#run.cluster
     return new GroupMember({
       directory,
       history: this.#history,
-      job: { kind: 'queue-worker', bootstrap, name, queue: QUEUE, lockMs, isByHand: index % 2 === 1 },
+      job: { kind: 'queue-worker', bootstrap, name, queue: QUEUE, lockMs, usesManualTake: index % 2 === 1 },
       onUnexpectedExit: (message) => this.#run.problems.push(message),
     })
   }
@@ -150,7 +150,7 @@ class QueueRun implements AsyncDisposable {
   /** Waits for full recovery from a fault, then puts probe jobs that must be delivered promptly. */
   async #recoverAndProbe(after: string): Promise<void> {
     const run = this.#run
-    await run.clusterRecovered(after)
+    await run.waitForClusterRecovery(after)
     // Jobs that producers buffered during the fault may arrive in a burst after the cluster has recovered.
     let idlePolls = 0
     const isIdle = ({ ready, waitingWorkers }: Counts): boolean => {
@@ -165,7 +165,7 @@ class QueueRun implements AsyncDisposable {
     this.#history.append({ kind: 'calm' })
     await run.attempt(`jobs after ${after}`, async () => {
       for (let count = 0; count < PROBE_COUNT; count++) {
-        const job = this.#probe++
+        const job = this.#nextProbeJob++
         this.#history.append({ kind: 'put', job, delayMs: 0 })
         await this.#queue.put({ job })
         this.#history.append({ kind: 'stored', job })
@@ -179,7 +179,7 @@ class QueueRun implements AsyncDisposable {
   async #waitFor(after: string, stuckMs: number, isReached: (stats: Counts) => boolean): Promise<boolean> {
     const startedMs = performance.now()
     let progress = { doneCount: 0, atMs: startedMs }
-    let last = 'the queue does not respond'
+    let lastStatus = 'the queue does not respond'
     while (performance.now() - progress.atMs < stuckMs) {
       try {
         const state = await this.#run.cluster.client.call(QueuesService.describeQueue, {
@@ -189,32 +189,32 @@ class QueueRun implements AsyncDisposable {
         const doneCount = state.partitions.reduce((sum, { firstOpenOffset }) => sum + (firstOpenOffset ?? 0), 0)
         if (isReached(state)) {
           const tookMs = performance.now() - startedMs
-          if (tookMs > 1000) this.#run.log(`  ${after}: done after ${Math.round(tookMs)} ms; before: ${last}`)
+          if (tookMs > 1000) this.#run.log(`  ${after}: done after ${Math.round(tookMs)} ms; before: ${lastStatus}`)
           return true
         }
-        last = JSON.stringify(state)
+        lastStatus = JSON.stringify(state)
         if (doneCount > progress.doneCount) progress = { doneCount, atMs: performance.now() }
       } catch (error) {
-        last = String(error)
+        lastStatus = String(error)
       }
       await sleep(POLL_INTERVAL_MS)
     }
-    this.#run.problems.push(`the queue made no progress for ${stuckMs} ms after ${after}: ${last}`)
+    this.#run.problems.push(`the queue made no progress for ${stuckMs} ms after ${after}: ${lastStatus}`)
     return false
   }
 
   async #recordDeadLetters(): Promise<void> {
     const { name } = this.#queue
-    const letters = createQueue<PlannedJob>(this.#run.cluster.client, `${name}.dead`)
+    const deadLetterQueue = createQueue<PlannedJob>(this.#run.cluster.client, `${name}.dead`)
     for (;;) {
-      const jobs = await letters.take({ count: DEAD_LETTER_BATCH_SIZE, waitMs: 1000 })
+      const jobs = await deadLetterQueue.take({ count: DEAD_LETTER_BATCH_SIZE, waitMs: 1000 })
       if (jobs.length === 0) break
       for (const { value, headers } of jobs) {
         const attempts = headers.find(({ key }) => key === 'stratalog.dead-letter.attempts')
         this.#history.append({ kind: 'dead', job: value.job, attempt: Number(attempts?.value) })
       }
     }
-    await letters.close()
+    await deadLetterQueue.close()
   }
 
   async #check(): Promise<QueueVerdict> {

@@ -1,13 +1,13 @@
 /**
- * A worker of a queue run. Uses the real library, with handlers or manual takes, and records every event in the
- * history.
+ * A worker for the `queues` scenario. It uses the real library, with either a handler or explicit `take` calls, and
+ * records every event in the history.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createQueue, type Job, type Queue } from '@stratalog/consumer'
 import { isStratalogError } from '@stratalog/proto'
 import type { QueueWorkerJob, RunningClient } from '../workload/job.ts'
-import { type JobEnd, openQueueHistory, type QueueHistory, type SeenDelivery } from './job-event.ts'
-import { type PlannedJob, workOn } from './job-plan.ts'
+import { type JobOutcome, openQueueHistory, type QueueHistory, type SeenDelivery } from './job-event.ts'
+import { type PlannedJob, plannedWork } from './job-plan.ts'
 
 const CONCURRENCY = 8
 const RETRY_MS = 200
@@ -17,13 +17,13 @@ const ABANDON_MS_MAX = 400
 const TAKE_TIMEOUT_MS = 30_000
 
 export function workOnJobs(job: QueueWorkerJob): RunningClient {
-  const { bootstrap, historyPath, name, queue: queueName, lockMs, isByHand } = job
+  const { bootstrap, historyPath, name, queue: queueName, lockMs, usesManualTake } = job
   const history = openQueueHistory(historyPath)
   const options = { bootstrap, clientId: name, requestTimeoutMs: 15_000 }
   const queue = createQueue<PlannedJob>(options, queueName, { lockMs })
   const stopping = new AbortController()
   const worker = new Worker(queue, history, stopping.signal)
-  const running = isByHand
+  const running = usesManualTake
     ? Promise.all(Array.from({ length: CONCURRENCY }, () => worker.takeJobs()))
     : queue.run({ concurrency: CONCURRENCY, signal: stopping.signal, handler: (each) => worker.handle(each) })
   const ended = running.then(() => undefined)
@@ -51,31 +51,31 @@ class Worker {
     this.#signal = signal
   }
 
-  /** Reports the outcome of every second job itself, and leaves the others to `run`. */
+  /** The handler for `queue.run`. It acknowledges every second job explicitly, and leaves the others to `run`. */
   async handle(job: Job<PlannedJob>): Promise<void> {
-    const seen = this.#begin(job)
-    const { how, tookMs } = workOn(seen.job, job.attempt)
-    await sleep(tookMs)
-    if (how === 'throw') {
-      this.#history.append({ kind: 'ending', how: 'retry', ...seen })
+    const delivery = this.#begin(job)
+    const { outcome, durationMs } = plannedWork(delivery.job, job.attempt)
+    await sleep(durationMs)
+    if (outcome === 'throw') {
+      this.#history.append({ kind: 'ending', how: 'retry', ...delivery })
       throw new Error('as planned')
     }
-    if (how === 'fail' || seen.job % 2 === 0) await this.#end(job, seen, how)
-    else this.#history.append({ kind: 'ending', how: 'done', ...seen })
+    if (outcome === 'fail' || delivery.job % 2 === 0) await this.#reportOutcome(job, delivery, outcome)
+    else this.#history.append({ kind: 'ending', how: 'done', ...delivery })
   }
 
   async takeJobs(): Promise<void> {
     while (!this.#signal.aborted) {
       const isAbandoned = Math.random() < ABANDON_CHANCE
-      const giveUp = AbortSignal.timeout(isAbandoned ? Math.ceil(Math.random() * ABANDON_MS_MAX) : TAKE_TIMEOUT_MS)
+      const takeTimeout = AbortSignal.timeout(isAbandoned ? Math.ceil(Math.random() * ABANDON_MS_MAX) : TAKE_TIMEOUT_MS)
       try {
         const count = Math.random() < 0.5 ? 1 : 3
-        const signal = AbortSignal.any([giveUp, this.#signal])
+        const signal = AbortSignal.any([takeTimeout, this.#signal])
         const jobs = await this.#queue.take({ count, signal })
-        for (const [job, seen] of jobs.map((each) => [each, this.#begin(each)] as const)) {
-          const { how, tookMs } = workOn(seen.job, job.attempt)
-          await sleep(tookMs)
-          await this.#end(job, seen, how === 'throw' ? 'retry' : how)
+        for (const [job, delivery] of jobs.map((each) => [each, this.#begin(each)] as const)) {
+          const { outcome, durationMs } = plannedWork(delivery.job, job.attempt)
+          await sleep(durationMs)
+          await this.#reportOutcome(job, delivery, outcome === 'throw' ? 'retry' : outcome)
         }
       } catch (error) {
         if (!isStratalogError(error)) throw error
@@ -88,14 +88,14 @@ class Worker {
 
   #begin(job: Job<PlannedJob>): SeenDelivery {
     this.handledCount++
-    const seen = { job: job.value.job, id: job.id, attempt: job.attempt, serial: this.handledCount }
-    this.#history.append({ kind: 'begun', ...seen })
-    job.signal.addEventListener('abort', () => this.#history.append({ kind: 'lost', ...seen }), { once: true })
-    return seen
+    const delivery = { job: job.value.job, id: job.id, attempt: job.attempt, serial: this.handledCount }
+    this.#history.append({ kind: 'begun', ...delivery })
+    job.signal.addEventListener('abort', () => this.#history.append({ kind: 'lost', ...delivery }), { once: true })
+    return delivery
   }
 
-  async #end(job: Job<PlannedJob>, seen: SeenDelivery, how: JobEnd): Promise<void> {
-    this.#history.append({ kind: 'ending', how, ...seen })
+  async #reportOutcome(job: Job<PlannedJob>, delivery: SeenDelivery, how: JobOutcome): Promise<void> {
+    this.#history.append({ kind: 'ending', how, ...delivery })
     let refusal: string | null = null
     try {
       if (how === 'done') await job.done()
@@ -105,6 +105,6 @@ class Worker {
       if (!isStratalogError(error)) throw error
       refusal = error.code
     }
-    this.#history.append({ kind: 'ended', how, refusal, ...seen })
+    this.#history.append({ kind: 'ended', how, refusal, ...delivery })
   }
 }

@@ -1,15 +1,16 @@
 /**
- * Checks the results of numbered orders: each order has exactly one result in every result topic, and the results of a
- * key are in the sequence of its orders.
+ * Checks the output of the `services` scenario, which processes numbered customer orders. Each order must have exactly
+ * one result in every result topic, and the results of a key must have ascending order numbers.
  */
 
 export interface Result {
   readonly topic: string
   readonly key: string
+  /** The number of the customer order. */
   readonly order: number
-  /** Name of the process that sent it. */
+  /** Name of the process that sent the result. */
   readonly by: string
-  /** Whether the handler threw after sending it, in which case it must never be read. */
+  /** Whether the handler threw after sending the result, in which case the result must never be read. */
   readonly isDropped: boolean
 }
 
@@ -21,7 +22,7 @@ export interface ResultVerdict {
   readonly serviceCount: number
 }
 
-const SHOWN_MAX = 10
+const VIOLATIONS_SHOWN_MAX = 10
 
 export class ResultChecker {
   readonly #topics: readonly string[]
@@ -36,17 +37,18 @@ export class ResultChecker {
     this.#topics = topics
   }
 
-  /** Results come in the order of their partition. */
+  /** The results of a partition must be added in offset order. */
   add(result: Result): void {
     const { topic, key, order, by, isDropped } = result
     this.#services.add(by)
-    if (isDropped) this.#violate(`${nameOf(result)} is there, and its handler had failed`)
+    if (isDropped) this.#recordViolation(`${describeResult(result)} is there, and its handler had failed`)
     const name = `${topic} ${order}`
     const first = this.#results.get(name)
     if (first === undefined) this.#results.set(name, result)
-    else this.#violate(`${nameOf(result)} is there twice, first by ${first.by}`)
+    else this.#recordViolation(`${describeResult(result)} is there twice, first by ${first.by}`)
     const last = this.#lastOfKey.get(`${topic} ${key}`)
-    if (last !== undefined && last.order > order) this.#violate(`${nameOf(result)} comes after ${nameOf(last)}`)
+    if (last !== undefined && last.order > order)
+      this.#recordViolation(`${describeResult(result)} comes after ${describeResult(last)}`)
     this.#lastOfKey.set(`${topic} ${key}`, result)
   }
 
@@ -54,11 +56,12 @@ export class ResultChecker {
   finish(orderCount: number): ResultVerdict {
     for (const topic of this.#topics) {
       for (let order = 0; order < orderCount; order++) {
-        if (!this.#results.has(`${topic} ${order}`)) this.#violate(`${topic}: order ${order} has no result`)
+        if (!this.#results.has(`${topic} ${order}`)) this.#recordViolation(`${topic}: order ${order} has no result`)
       }
     }
     for (const result of this.#results.values()) {
-      if (result.order >= orderCount) this.#violate(`${nameOf(result)} is there, and there is no such order`)
+      if (result.order >= orderCount)
+        this.#recordViolation(`${describeResult(result)} is there, and there is no such order`)
     }
     const hidden = this.#violationCount - this.#violations.length
     return {
@@ -69,12 +72,12 @@ export class ResultChecker {
     }
   }
 
-  #violate(message: string): void {
+  #recordViolation(message: string): void {
     this.#violationCount++
-    if (this.#violations.length < SHOWN_MAX) this.#violations.push(message)
+    if (this.#violations.length < VIOLATIONS_SHOWN_MAX) this.#violations.push(message)
   }
 }
 
-function nameOf({ topic, order, by }: Result): string {
+function describeResult({ topic, order, by }: Result): string {
   return `${topic}: the result of order ${order} by ${by}`
 }

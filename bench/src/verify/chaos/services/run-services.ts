@@ -1,6 +1,6 @@
 /**
- * The scenario `services`: processes that read orders and write results are killed repeatedly, soon after they have
- * begun to work. Each order must have its results exactly once.
+ * The scenario `services`: processes that read customer orders and write results are killed repeatedly, soon after they
+ * have begun to work. Each order must have its results exactly once.
  *
  * ```
  * orders flow ─> a process works ─> kill -9 ─> restart ... ─> all orders are processed ─> results are read
@@ -32,8 +32,8 @@ export interface ServiceReport extends FaultRunReport {
 }
 
 const GROUP = 'services'
-const ORDERS = 'orders'
-const RESULTS = ['invoices', 'ledger'] as const
+const ORDERS_TOPIC = 'orders'
+const RESULT_TOPICS = ['invoices', 'ledger'] as const
 const PARTITION_COUNT = 6
 const KEY_COUNT = 100
 const FEED_EVERY_MS = 50
@@ -57,7 +57,7 @@ export async function runServices(options: ServiceRunOptions): Promise<ServiceRe
     healthTimeoutMs: STUCK_MS,
   }
   const settings = { 'group.min.session.timeout.ms': String(options.sessionTimeoutMs) }
-  const partitions = [ORDERS, ...RESULTS].flatMap((topic) => partitionsOf(topic, PARTITION_COUNT))
+  const partitions = [ORDERS_TOPIC, ...RESULT_TOPICS].flatMap((topic) => partitionsOf(topic, PARTITION_COUNT))
   await using run = await FaultRun.start(runOptions, partitions, { hasProxy: false, settings })
   return await new ServiceRun(options, run).run()
 }
@@ -65,11 +65,11 @@ export async function runServices(options: ServiceRunOptions): Promise<ServiceRe
 class ServiceRun {
   readonly #options: ServiceRunOptions
   readonly #run: FaultRun
-  readonly #feeding = new AbortController()
+  readonly #stopFeed = new AbortController()
   #orderCount = 0
   #killCount = 0
-  /** Kills that are done or planned. */
-  #dueCount = 0
+  /** Number of kills that have happened or are about to. */
+  #plannedKillCount = 0
 
   constructor(options: ServiceRunOptions, run: FaultRun) {
     this.#options = options
@@ -80,21 +80,21 @@ class ServiceRun {
     const run = this.#run
     const { brokerCount, serviceCount, seed } = this.#options
     const { admin } = run.cluster.client
-    for (const name of [ORDERS, ...RESULTS]) {
+    for (const name of [ORDERS_TOPIC, ...RESULT_TOPICS]) {
       const replicationFactor = Math.min(3, brokerCount)
       await admin.createTopic({ name, partitionCount: PARTITION_COUNT, replicationFactor }, { timeoutMs: 30_000 })
     }
-    await run.clusterRecovered('the start')
+    await run.waitForClusterRecovery('the start')
     const feed = run.attempt('writing orders', () => this.#feed())
-    const services = Array.from({ length: serviceCount }, (_, index) => this.#service(`service-${index + 1}`))
+    const services = Array.from({ length: serviceCount }, (_, index) => this.#createService(`service-${index + 1}`))
     await Promise.all(services.map((service, index) => this.#killRepeatedly(service, seededRandom(seed + index))))
     run.log(`${this.#orderCount} orders; the last processes serve what is left`)
-    this.#feeding.abort()
+    this.#stopFeed.abort()
     await feed
     await Promise.all(services.map((service) => service.start()))
     await this.#waitUntilAllServed()
     for (const service of services) await run.attempt(`stopping ${service.name}`, () => service.stop())
-    const checker = new ResultChecker(RESULTS)
+    const checker = new ResultChecker(RESULT_TOPICS)
     await run.attempt('reading the results', () => this.#readResults(checker))
     const verdict = checker.finish(this.#orderCount)
     await run.stopCluster()
@@ -105,12 +105,12 @@ class ServiceRun {
     const { cluster } = this.#run
     await using producer = createProducer({ bootstrap: cluster.bootstrap, clientId: 'orders' })
     const startedMs = performance.now()
-    while (!this.#feeding.signal.aborted) {
+    while (!this.#stopFeed.signal.aborted) {
       const due = Math.floor(((performance.now() - startedMs) * this.#options.rate) / 1000)
       const count = due - this.#orderCount
       const orders = Array.from({ length: count }, (_, index) => {
         const order = this.#orderCount + index
-        return { topic: ORDERS, key: `customer-${order % KEY_COUNT}`, value: String(order) }
+        return { topic: ORDERS_TOPIC, key: `customer-${order % KEY_COUNT}`, value: String(order) }
       })
       if (count > 0) await producer.sendBatch(orders)
       this.#orderCount += count
@@ -120,10 +120,13 @@ class ServiceRun {
 
   /** Returns when the planned number of kills over all services is reached, or on a problem. */
   async #killRepeatedly(service: GroupMember, random: () => number): Promise<void> {
-    while (this.#dueCount < this.#options.killCount && this.#run.problems.length === 0) {
-      this.#dueCount++
+    while (this.#plannedKillCount < this.#options.killCount && this.#run.problems.length === 0) {
+      this.#plannedKillCount++
       await service.start()
-      const isWorking = await Promise.race([service.working().then(() => true), sleep(STUCK_MS, false, { ref: false })])
+      const isWorking = await Promise.race([
+        service.waitForFirstRecord().then(() => true),
+        sleep(STUCK_MS, false, { ref: false }),
+      ])
       if (!isWorking) this.#run.problems.push(`${service.name} received no order for ${STUCK_MS} ms`)
       await sleep(random() * LIFE_MS_MAX)
       await service.kill()
@@ -132,7 +135,7 @@ class ServiceRun {
     }
   }
 
-  #service(name: string): GroupMember {
+  #createService(name: string): GroupMember {
     const { directory, sessionTimeoutMs } = this.#options
     const { cluster, problems } = this.#run
     return new GroupMember({
@@ -143,8 +146,8 @@ class ServiceRun {
         bootstrap: cluster.bootstrap,
         name,
         group: GROUP,
-        orders: ORDERS,
-        results: RESULTS,
+        orders: ORDERS_TOPIC,
+        results: RESULT_TOPICS,
         sessionTimeoutMs,
       },
       onUnexpectedExit: (message) => problems.push(message),
@@ -179,16 +182,16 @@ class ServiceRun {
   async #readResults(checker: ResultChecker): Promise<void> {
     const { cluster } = this.#run
     await using producer = createProducer({ bootstrap: cluster.bootstrap, clientId: 'ends' })
-    const partitions = RESULTS.flatMap((topic) => partitionsOf(topic, PARTITION_COUNT))
-    const ends = partitions.map((partition) => ({ ...partition, key: null, value: 'end' }))
-    await producer.sendBatch(ends)
+    const partitions = RESULT_TOPICS.flatMap((topic) => partitionsOf(topic, PARTITION_COUNT))
+    const endMarkers = partitions.map((partition) => ({ ...partition, key: null, value: 'end' }))
+    await producer.sendBatch(endMarkers)
     await using consumer = createConsumer({ bootstrap: cluster.bootstrap, clientId: 'results' })
     const signal = AbortSignal.timeout(STUCK_MS)
-    const results = await consumer.assign({ topics: [...RESULTS], from: 'earliest' }, { signal })
-    let leftCount = ends.length
+    const results = await consumer.assign({ topics: [...RESULT_TOPICS], from: 'earliest' }, { signal })
+    let remainingMarkerCount = endMarkers.length
     for await (const { topic, key, value } of results) {
       if (key !== null) checker.add({ topic, key: String(key), ...(JSON.parse(String(value)) as ResultValue) })
-      else if (--leftCount === 0) return
+      else if (--remainingMarkerCount === 0) return
     }
   }
 }

@@ -20,7 +20,9 @@ const ATTEMPTS = 20
 /** The value of a result. */
 export interface ResultValue {
   readonly order: number
+  /** Name of the process that sent the result. */
   readonly by: string
+  /** Whether the handler throws after sending the result, so that it must never be committed. */
   readonly isDropped: boolean
 }
 
@@ -72,7 +74,7 @@ async function run(
     sessionTimeoutMs,
     concurrency: CONCURRENCY,
     onError: { retry: { attempts: ATTEMPTS, initialBackoffMs: 5 }, otherwise: 'fail' },
-    // No delivery limit. No record crashes a process, but the run may kill it repeatedly at the same record.
+    // Deliveries are unlimited, because the scenario may kill processes repeatedly at the same, harmless record.
     maxDeliveries: null,
     transactions,
     handler: async ({ key, value }, { tx }) => {

@@ -15,6 +15,7 @@ export interface BatchCopierOptions<Tx extends SendingTransaction> {
   /** The copier's consumer number in the history. */
   readonly number: number
   readonly history: HistoryFile
+  /** Runs the copier's transactions one after another, and records them in the history. */
   readonly lane: TransactionLane<Tx>
 }
 
@@ -54,10 +55,13 @@ export class BatchCopier<Tx extends SendingTransaction> {
     return outcome === 'ok'
   }
 
-  /** Records a new read position. The checker detects skipped records from the committed transactions. */
-  recordSeek(recordSeek: TopicPartition): void {
+  /**
+   * Records that the read position has changed. The offset is omitted (-1), because the checker detects skipped records
+   * from the committed transactions.
+   */
+  recordSeek(target: TopicPartition): void {
     const { number, history } = this.#options
-    history.append({ kind: 'place', consumer: number, partition: this.#partition(recordSeek).number, offset: -1 })
+    history.append({ kind: 'place', consumer: number, partition: this.#partition(target).number, offset: -1 })
   }
 
   #partition({ topic, partition }: TopicPartition): RunPartition {

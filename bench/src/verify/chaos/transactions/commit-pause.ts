@@ -1,11 +1,12 @@
 /**
- * Pauses this process during a transaction commit when the run requests it. The pause provokes races between the commit
- * response, the client's retry and the cluster's abort on timeout.
+ * Pauses this process during a transaction commit when the parent process requests it. The pause provokes races between
+ * the commit response, the client's retry and the cluster's abort on timeout.
  */
 import type { ClientMessage } from '../workload/job.ts'
 
 /**
- * A pause request expires after this time. The run waits much longer, so no process pauses after the run has given up.
+ * A pause request expires after this time. The parent process waits much longer for the pause, so this process never
+ * pauses after the parent has given up.
  */
 const REQUEST_EXPIRY_MS = 30_000
 /** Probability of pausing before anything is sent. Otherwise the pause comes during the commit or soon after it. */
@@ -29,8 +30,8 @@ export class CommitPause {
     const beganMs = performance.now()
     if (beganMs - this.#requestedMs < REQUEST_EXPIRY_MS) {
       this.#requestedMs = Number.NEGATIVE_INFINITY
-      if (Math.random() < IMMEDIATE_CHANCE) stopProcess()
-      else setTimeout(stopProcess, Math.random() * 1.5 * this.#commitMs)
+      if (Math.random() < IMMEDIATE_CHANCE) pauseProcess()
+      else setTimeout(pauseProcess, Math.random() * 1.5 * this.#commitMs)
     }
     return () => {
       this.#commitMs = performance.now() - beganMs
@@ -38,7 +39,7 @@ export class CommitPause {
   }
 }
 
-function stopProcess(): void {
+function pauseProcess(): void {
   process.send?.({ kind: 'pausing' } satisfies ClientMessage)
   // Signal the whole process group, because a client library may run in a child process.
   process.kill(0, 'SIGSTOP')

@@ -14,7 +14,7 @@ import { CommitPause } from './commit-pause.ts'
 import { laneNumber, TransactionLane } from './transaction-lane.ts'
 
 const RETRY_MS = 200
-/** Idle time after which a connection is closed. A paused broker neither responds nor closes its connections. */
+/** Idle time after which a connection is closed. This detects a paused broker, which keeps connections open. */
 const STALL_TIMEOUT_MS = 3000
 const REQUEST_TIMEOUT_MS = 10_000
 
@@ -44,7 +44,7 @@ class StratalogCopier {
   constructor(job: CopyRecordsJob) {
     const { bootstrap, historyPath, name, client, startCount } = job
     this.#job = job
-    // The member's producer and consumer number in the history.
+    // This number identifies the member in the history, both as a producer and as a consumer.
     const number = laneNumber(client, startCount, 0)
     this.#history = new HistoryFile(historyPath, 0)
     this.#producer = createProducer({ bootstrap, clientId: name }, { requestTimeoutMs: REQUEST_TIMEOUT_MS })

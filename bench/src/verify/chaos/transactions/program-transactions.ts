@@ -37,11 +37,11 @@ export interface Poll {
 export class ProgramTransactions {
   readonly #pipe: ClientPipe
   readonly #reading: Promise<void>
-  /** Callbacks of the transactions that are ending, by lane. */
-  readonly #ending = new Map<string, (response: readonly string[]) => void>()
+  /** Callbacks that wait for the response to a commit or abort, by lane. */
+  readonly #endCallbacks = new Map<string, (response: readonly string[]) => void>()
   #assigned: TopicPartition[] = []
   #batches: PolledBatch[] = []
-  #polled: ((poll: Poll) => void) | null = null
+  #resolvePoll: ((poll: Poll) => void) | null = null
 
   private constructor(pipe: ClientPipe) {
     this.#pipe = pipe
@@ -82,7 +82,7 @@ export class ProgramTransactions {
   /** Polls for records. Only one poll may be in flight. */
   poll(): Promise<Poll> {
     return new Promise((resolve) => {
-      this.#polled = resolve
+      this.#resolvePoll = resolve
       this.#pipe.sendCommand('poll')
     })
   }
@@ -97,10 +97,10 @@ export class ProgramTransactions {
     await this.#reading
   }
 
-  #end(how: 'commit' | 'abort', lane: string): Promise<readonly string[]> {
+  #end(command: 'commit' | 'abort', lane: string): Promise<readonly string[]> {
     return new Promise((resolve) => {
-      this.#ending.set(lane, resolve)
-      this.#pipe.sendCommand(how, lane)
+      this.#endCallbacks.set(lane, resolve)
+      this.#pipe.sendCommand(command, lane)
     })
   }
 
@@ -109,23 +109,24 @@ export class ProgramTransactions {
       const [kind, ...words] = line.split(' ')
       if (kind === 'ended') {
         const [lane = '', ...response] = words
-        this.#ending.get(lane)?.(response)
-        this.#ending.delete(lane)
+        this.#endCallbacks.get(lane)?.(response)
+        this.#endCallbacks.delete(lane)
       } else if (kind === 'assigned') this.#assigned.push({ topic: words[0]!, partition: Number(words[1]) })
       else if (kind === 'record') {
         const record = recordOf(words)
         if (this.#batches.at(-1)?.add(record) !== true) this.#batches.push(new PolledBatch(record))
       } else this.#endPoll(kind === 'error' ? (words[0] ?? '') : null)
     }
-    if (this.#ending.size > 0 || this.#polled !== null) throw new Error('the client program exited unexpectedly')
+    if (this.#endCallbacks.size > 0 || this.#resolvePoll !== null)
+      throw new Error('the client program exited unexpectedly')
   }
 
   #endPoll(error: string | null): void {
     const poll = { assigned: this.#assigned, batches: error === null ? this.#batches : [], error }
     this.#assigned = []
     this.#batches = []
-    const resolve = this.#polled
-    this.#polled = null
+    const resolve = this.#resolvePoll
+    this.#resolvePoll = null
     resolve?.(poll)
   }
 }

@@ -4,7 +4,7 @@
  * end, everything is read and the histories are checked.
  *
  * ```
- *  fault ─> heal ─> a transaction over all partitions is committed, none is left over ─> next fault ...
+ *  fault ─> heal ─> a transaction over all partitions is committed, none stays open ─> next fault ...
  *        ─> writers end ─> copying continues ─> copiers end ─> two last transactions ─> final reads ─> check
  * ```
  */
@@ -40,7 +40,7 @@ export interface TransactionRunOptions extends FaultRunOptions {
   readonly laneCount: number
   /** Mean pause between the transactions of each concurrent loop, ms. */
   readonly pauseMs: number
-  /** Members of each of the two groups. */
+  /** Number of members in each of the two copier groups. */
   readonly copierCount: number
   readonly sessionTimeoutMs: number
   /** Client libraries, assigned to the client processes in rotation. */
@@ -59,12 +59,12 @@ type ClientSpec = Omit<SendTransactionsJob, GeneratedFields> | Omit<CopyRecordsJ
 
 const TOPICS = ['alpha', 'beta'] as const
 const PARTITION_COUNT = 3
-/** All partitions, with their numbers in the history. */
+/** All partitions, each with the number that identifies it in the history. */
 const PARTITIONS: readonly RunPartition[] = TOPICS.flatMap((topic) => partitionsOf(topic, PARTITION_COUNT)).map(
   (each, number) => ({ number, ...each }),
 )
 /** Each group copies what the other has written. The second copies only a quarter, so that the copying dies out. */
-const COPIES = [
+const COPIER_GROUPS = [
   { group: 'alpha-to-beta', from: 'alpha', to: 'beta', share: 1 },
   { group: 'beta-to-alpha', from: 'beta', to: 'alpha', share: 0.25 },
 ] as const
@@ -78,7 +78,7 @@ const PROBE_VALUE_BYTES = 64
 const POLL_INTERVAL_MS = 200
 /** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 30_000
-/** A client may have to start a Java program first. */
+/** Time without progress after which a client counts as stuck. It allows for the start of a Java program. */
 const CLIENT_STUCK_MS = 60_000
 
 /** Runs the scenario. Throws if the run cannot be set up or executed. */
@@ -89,13 +89,13 @@ export async function runTransactions(options: TransactionRunOptions): Promise<T
   const names = faultNames(options)
   const clocks = names.some((name) => name in CLOCK_FAULTS) ? FakeClocks.find(join(directory, 'clocks')) : null
   const settings = { 'group.min.session.timeout.ms': String(sessionTimeoutMs) }
-  const cluster = { hasProxy: brokerCount > 1, settings, environmentFor: environmentBy(clocks) }
+  const cluster = { hasProxy: brokerCount > 1, settings, environmentFor: clockEnvironmentFactory(clocks) }
   await using run = await FaultRun.start(options, PARTITIONS, cluster)
   await using transactionRun = new TransactionRun(options, run, names, clocks)
   return await transactionRun.run()
 }
 
-function environmentBy(clocks: FakeClocks | null): (name: string) => Readonly<Record<string, string>> {
+function clockEnvironmentFactory(clocks: FakeClocks | null): (name: string) => Readonly<Record<string, string>> {
   return (name) => clocks?.environmentFor(name) ?? {}
 }
 
@@ -152,16 +152,21 @@ class TransactionRun implements AsyncDisposable {
       const deliveryTimeoutMs = index % 2 === 0 ? 120_000 : 3000
       const library = libraryOf(index)
       const job = { kind: 'send-transactions', library, laneCount, pauseMs, deliveryTimeoutMs } as const
-      return this.#client('writer', index, job)
+      return this.#createClient('writer', index, job)
     })
-    this.#copiers = Array.from({ length: copierCount * COPIES.length }, (_, index) => {
-      const copy = COPIES[index % COPIES.length]!
+    this.#copiers = Array.from({ length: copierCount * COPIER_GROUPS.length }, (_, index) => {
+      const copy = COPIER_GROUPS[index % COPIER_GROUPS.length]!
       // Shift the rotation so that each group has members of all libraries.
-      const drawn = libraryOf(index + Math.floor(index / COPIES.length))
+      const rotatedLibrary = libraryOf(index + Math.floor(index / COPIER_GROUPS.length))
       // librdkafka hangs if the group's coordinator fails while a transaction commits offsets: see
       // kafka_transactions.py.
-      const library = drawn === 'librdkafka' ? 'stratalog' : drawn
-      return this.#client('copier', writerCount + index, { kind: 'copy-records', library, ...copy, sessionTimeoutMs })
+      const library = rotatedLibrary === 'librdkafka' ? 'stratalog' : rotatedLibrary
+      return this.#createClient('copier', writerCount + index, {
+        kind: 'copy-records',
+        library,
+        ...copy,
+        sessionTimeoutMs,
+      })
     })
     this.#coordinator = run.cluster.brokers[0]!
   }
@@ -190,7 +195,7 @@ class TransactionRun implements AsyncDisposable {
       contextOf: (context) => {
         return { ...context, members, coordinator: () => this.#coordinator, clocks: this.#clocks }
       },
-      recovered: (after) => this.#recoverAndProbe(after),
+      waitForRecovery: (after) => this.#recoverAndProbe(after),
       history: this.#history,
     })
     await run.cluster.heal()
@@ -214,7 +219,7 @@ class TransactionRun implements AsyncDisposable {
     await this.#producer.close({ timeoutMs: 0 })
   }
 
-  #client(name: string, client: number, job: ClientSpec): GroupMember {
+  #createClient(name: string, client: number, job: ClientSpec): GroupMember {
     const { bootstrap } = this.#run.cluster
     // Java's timed waits use the system clock, so setting that clock back by an hour would hang them for an hour.
     const clock = { neverGoesBack: job.library === 'java' }
@@ -232,7 +237,7 @@ class TransactionRun implements AsyncDisposable {
   async #findCoordinator(): Promise<void> {
     const { client, brokers } = this.#run.cluster
     const coordinatorId = await this.#transactionCoordinatorId()
-    const { group } = pick(this.#random, COPIES)
+    const { group } = pick(this.#random, COPIER_GROUPS)
     const address = formatAddress(await client.groups.findCoordinator(group, {}))
     const isGroupCoordinator = this.#random() < 0.5
     this.#coordinator = brokers.find(({ brokerId, options }) => {
@@ -256,14 +261,14 @@ class TransactionRun implements AsyncDisposable {
   /** Waits for full recovery from a fault, and commits a transaction, which must succeed. */
   async #recoverAndProbe(after: string): Promise<void> {
     const run = this.#run
-    await run.clusterRecovered(after)
+    await run.waitForClusterRecovery(after)
     await run.attempt(`finding a coordinator after ${after}`, () => this.#findCoordinator())
     await this.#commitEverywhere(after)
     await this.#waitUntilNoneOpen(after, OVERDUE_MS)
     await this.#waitForClientProgress(after)
   }
 
-  /** Waits until all clients that run have written something to their histories. */
+  /** Waits until every running client has written something to its history. */
   async #waitForClientProgress(after: string): Promise<void> {
     const waiting = [...this.#writers, ...this.#copiers].map((member) => ({ member, bytes: member.historyBytes }))
     const untilMs = performance.now() + CLIENT_STUCK_MS
@@ -292,23 +297,23 @@ class TransactionRun implements AsyncDisposable {
     })
   }
 
-  /** Waits until the cluster has by itself ended all transactions that are at least `ageMsMin` old. */
+  /** Waits until no open transaction is at least `ageMsMin` old. The cluster must end such transactions by itself. */
   async #waitUntilNoneOpen(after: string, ageMsMin: number): Promise<void> {
     const untilMs = performance.now() + OVERDUE_MS
-    let last = ''
+    let lastStatus = ''
     while (performance.now() < untilMs) {
       try {
         const { transactions, errors } = await this.#run.cluster.client.admin.transactions.list()
-        const old = transactions.filter(({ ageMs }) => ageMs >= ageMsMin)
-        if (old.length === 0 && errors.length === 0) return
-        last = JSON.stringify({ transactions: old, errors })
+        const overdue = transactions.filter(({ ageMs }) => ageMs >= ageMsMin)
+        if (overdue.length === 0 && errors.length === 0) return
+        lastStatus = JSON.stringify({ transactions: overdue, errors })
       } catch (error) {
         if (!isStratalogError(error)) throw error
-        last = String(error)
+        lastStatus = String(error)
       }
       await sleep(POLL_INTERVAL_MS)
     }
-    this.#run.problems.push(`transactions are open ${OVERDUE_MS} ms after ${after}: ${last}`)
+    this.#run.problems.push(`transactions are open ${OVERDUE_MS} ms after ${after}: ${lastStatus}`)
   }
 
   /** Waits for copying to progress, stops the clients, and reads all partitions from the beginning. */
@@ -336,21 +341,23 @@ class TransactionRun implements AsyncDisposable {
    * being listed, because a new coordinator learns of it only when its partitions next ask for its outcome.
    */
   async #commitAndAwaitVisible(): Promise<void> {
-    const before = await this.#ends()
+    const before = await this.#endOffsets()
     await this.#commitEverywhere('the end of all clients')
     const untilMs = performance.now() + STUCK_MS
     for (;;) {
-      const ends = await this.#ends()
-      const held = PARTITIONS.filter(({ number }) => ends[number]!.visibleEnd <= before[number]!.highWatermark)
-      if (held.length === 0) return
+      const ends = await this.#endOffsets()
+      const blockedPartitions = PARTITIONS.filter(
+        ({ number }) => ends[number]!.visibleEnd <= before[number]!.highWatermark,
+      )
+      if (blockedPartitions.length === 0) return
       if (performance.now() > untilMs)
-        throw new Error(`readers still wait after ${STUCK_MS} ms: ${JSON.stringify(held)}`)
+        throw new Error(`readers still wait after ${STUCK_MS} ms: ${JSON.stringify(blockedPartitions)}`)
       await sleep(POLL_INTERVAL_MS)
     }
   }
 
   /** Returns the end offsets, in the order of PARTITIONS. */
-  async #ends(): Promise<readonly { readonly visibleEnd: number; readonly highWatermark: number }[]> {
+  async #endOffsets(): Promise<readonly { readonly visibleEnd: number; readonly highWatermark: number }[]> {
     const queries = PARTITIONS.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
     const ends = await this.#run.cluster.client.admin.listOffsets(queries, { timeoutMs: STUCK_MS })
     for (const { error } of ends) if (error !== null) throw error
@@ -362,14 +369,14 @@ class TransactionRun implements AsyncDisposable {
    * minutes.
    */
   async #waitForCopyProgress(): Promise<void> {
-    const first = new Map<string, number | null>()
+    const initialOffsets = new Map<string, number | null>()
     let progress = { left: '', atMs: performance.now() }
     for (;;) {
-      const left = await this.#leftToCopy(first)
-      if (left === '') return
-      if (left !== progress.left) progress = { left, atMs: performance.now() }
+      const stalled = await this.#describeStalledPartitions(initialOffsets)
+      if (stalled === '') return
+      if (stalled !== progress.left) progress = { left: stalled, atMs: performance.now() }
       if (performance.now() - progress.atMs > STUCK_MS) {
-        this.#run.problems.push(`nothing was copied for ${STUCK_MS} ms: ${left}`)
+        this.#run.problems.push(`nothing was copied for ${STUCK_MS} ms: ${stalled}`)
         return
       }
       await sleep(POLL_INTERVAL_MS)
@@ -379,21 +386,25 @@ class TransactionRun implements AsyncDisposable {
   /**
    * Describes the partitions that have not progressed; empty if there are none.
    *
-   * @param first the committed offsets at the first call, by group and partition
+   * @param initialOffsets the committed offsets at the first call, by group and partition
    */
-  async #leftToCopy(first: Map<string, number | null>): Promise<string> {
+  async #describeStalledPartitions(initialOffsets: Map<string, number | null>): Promise<string> {
     try {
-      const groups = await Promise.all(COPIES.map(({ group }) => this.#run.cluster.client.admin.describeGroup(group)))
+      const groups = await Promise.all(
+        COPIER_GROUPS.map(({ group }) => this.#run.cluster.client.admin.describeGroup(group)),
+      )
       const behind = groups.flatMap(({ groupId, partitions }) => {
         return partitions.flatMap(({ partition, committedOffset, visibleEnd, lagRecords }) => {
           const name = `${groupId}: partition ${partition}`
-          const firstOffset = first.get(name)
-          if (firstOffset === undefined) first.set(name, committedOffset)
+          const firstOffset = initialOffsets.get(name)
+          if (firstOffset === undefined) initialOffsets.set(name, committedOffset)
           const isDone = lagRecords === 0 || (firstOffset !== undefined && firstOffset !== committedOffset)
           return isDone ? [] : [`${name} at ${committedOffset} of ${visibleEnd}`]
         })
       })
-      return first.size < TOPICS.length * PARTITION_COUNT ? 'the groups do not have all partitions' : behind.join('; ')
+      return initialOffsets.size < TOPICS.length * PARTITION_COUNT
+        ? 'the groups do not have all partitions'
+        : behind.join('; ')
     } catch (error) {
       if (!isStratalogError(error)) throw error
       return `${error.code}: ${error.message}`
@@ -401,7 +412,7 @@ class TransactionRun implements AsyncDisposable {
   }
 
   async #recordGroupOffsets(): Promise<void> {
-    for (const { group } of COPIES) {
+    for (const { group } of COPIER_GROUPS) {
       for (const { topic, partition, offset, error } of await this.#run.cluster.client.admin.fetchOffsets(group)) {
         if (error !== null) throw error
         const runPartition = PARTITIONS.find((each) => each.topic === topic && each.partition === partition)

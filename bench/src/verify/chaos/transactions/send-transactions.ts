@@ -41,7 +41,7 @@ export async function sendTransactions(job: SendTransactionsJob): Promise<Runnin
     const number = laneNumber(client, startCount, index)
     const lane = new TransactionLane({ producer: transactions.lane(index), number, history, pause, signal })
     while (!signal.aborted) {
-      counts[await lane.run((transaction) => work(transaction, job))]++
+      counts[await lane.run((transaction) => fillTransaction(transaction, job))]++
       await sleep(Math.random() * 2 * job.pauseMs)
     }
   }
@@ -82,26 +82,26 @@ function programClient(
   return ProgramTransactions.start({ program, bootstrap, name, transactionTimeoutMs, deliveryTimeoutMs, member: null })
 }
 
-async function work(
+async function fillTransaction(
   transaction: LaneTransaction<SendingTransaction>,
   { partitions }: SendTransactionsJob,
 ): Promise<void> {
   if (Math.random() < EMPTY_CHANCE) return
   const isLarge = Math.random() < LARGE.chance
-  const rest = [...partitions]
-  for (let count = below(PARTITIONS_MAX) + 1; count > 0 && rest.length > 0; count--) {
-    const [partition] = rest.splice(below(rest.length), 1)
-    await transaction.send(partition!, isLarge ? Array(LARGE.valueCount).fill(LARGE.valueBytes) : someLengths())
+  const unusedPartitions = [...partitions]
+  for (let count = randomIntBelow(PARTITIONS_MAX) + 1; count > 0 && unusedPartitions.length > 0; count--) {
+    const [partition] = unusedPartitions.splice(randomIntBelow(unusedPartitions.length), 1)
+    await transaction.send(partition!, isLarge ? Array(LARGE.valueCount).fill(LARGE.valueBytes) : randomValueLengths())
   }
   if (Math.random() < (isLarge ? LARGE.failChance : FAIL_CHANCE)) transaction.fail()
 }
 
-function someLengths(): number[] {
-  return Array.from({ length: below(VALUES_MAX) + 1 }, () => {
-    return VALUE_BYTES_MIN + below(VALUE_BYTES_MAX - VALUE_BYTES_MIN)
+function randomValueLengths(): number[] {
+  return Array.from({ length: randomIntBelow(VALUES_MAX) + 1 }, () => {
+    return VALUE_BYTES_MIN + randomIntBelow(VALUE_BYTES_MAX - VALUE_BYTES_MIN)
   })
 }
 
-function below(count: number): number {
+function randomIntBelow(count: number): number {
   return Math.floor(Math.random() * count)
 }

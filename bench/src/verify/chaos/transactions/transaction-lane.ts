@@ -15,7 +15,7 @@ import type { CommitPause } from './commit-pause.ts'
 /** Time after which the cluster aborts an abandoned transaction, unless the client requests another timeout. */
 export const TRANSACTION_TIMEOUT_MS = 10_000
 
-interface TransactionName {
+interface TransactionKey {
   readonly producer: number
   readonly transaction: number
 }
@@ -40,7 +40,7 @@ export class UnknownOutcomeError extends Error {
 
 export interface LaneOptions<Tx extends SendingTransaction> {
   readonly producer: TransactionSource<Tx>
-  /** Names the lane in the history. */
+  /** Identifies the lane in the history. */
   readonly number: number
   readonly history: HistoryFile
   readonly pause: CommitPause | null
@@ -60,7 +60,7 @@ class PlannedFailure extends Error {
 
 export class TransactionLane<Tx extends SendingTransaction> {
   readonly #options: LaneOptions<Tx>
-  /** Next sequences, by partition. */
+  /** The next sequence number for each partition. */
   readonly #sequences = new Map<number, number>()
   #transactionCount = 0
 
@@ -73,15 +73,15 @@ export class TransactionLane<Tx extends SendingTransaction> {
     const { producer, number, history, pause } = this.#options
     const name = { producer: number, transaction: this.#transactionCount++ }
     try {
-      let ended = (): void => {}
+      let onCommitFinished = (): void => {}
       await producer.transaction(async (tx) => {
         const laneTransaction = new LaneTransaction(tx, name, history, this.#sequences)
         await work(laneTransaction)
         const { reads, group } = laneTransaction
         history.append({ kind: 'commit', ...name, reads, group })
-        ended = pause?.begin() ?? ended
+        onCommitFinished = pause?.begin() ?? onCommitFinished
       })
-      ended()
+      onCommitFinished()
       history.append({ kind: 'ended', ...name, outcome: 'ok' })
       return 'ok'
     } catch (error) {
@@ -97,7 +97,7 @@ export class TransactionLane<Tx extends SendingTransaction> {
     }
   }
 
-  async #queryOutcome(name: TransactionName, error: TransactionOutcomeError): Promise<TransactionOutcome> {
+  async #queryOutcome(name: TransactionKey, error: TransactionOutcomeError): Promise<TransactionOutcome> {
     const { history, signal } = this.#options
     history.append({ kind: 'ended', ...name, outcome: 'unknown', error: error.message })
     do {
@@ -119,11 +119,11 @@ export class LaneTransaction<Tx extends SendingTransaction> {
   reads: readonly OffsetRange[] = []
   group: string | null = null
   readonly #transaction: Tx
-  readonly #name: TransactionName
+  readonly #name: TransactionKey
   readonly #history: HistoryFile
   readonly #sequences: Map<number, number>
 
-  constructor(transaction: Tx, name: TransactionName, history: HistoryFile, sequences: Map<number, number>) {
+  constructor(transaction: Tx, name: TransactionKey, history: HistoryFile, sequences: Map<number, number>) {
     this.#transaction = transaction
     this.#name = name
     this.#history = history

@@ -8,8 +8,8 @@ export function renderTransactionReport(report: TransactionReport): string {
   const { transactions, invoked, read, events } = verdict.totals
   const names = [...new Set(faults.map(({ fault }) => fault))].sort()
   const rows = names.map((name) => {
-    const those = faults.filter(({ fault }) => fault === name)
-    return [name, those.length, Math.round(Math.max(...those.map(({ overallMs }) => overallMs)))]
+    const occurrences = faults.filter(({ fault }) => fault === name)
+    return [name, occurrences.length, Math.round(Math.max(...occurrences.map(({ overallMs }) => overallMs)))]
   })
   const { begun, ok, failed, unknown, unknownCommitted } = transactions
   const lines = [

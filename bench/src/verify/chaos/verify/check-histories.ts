@@ -13,13 +13,13 @@ export interface HistoryFindings {
 }
 
 /** How long after a fault's end a gap in the writes is still attributed to it, ms. */
-const SETTLE_MS = 3000
+const FAULT_ATTRIBUTION_MS = 3000
 
-/** Checks all `.ndjson` files of the directory. Errors: HistoryFormatError. */
+/** Checks all `.ndjson` files of the directory. Throws HistoryFormatError if an event is malformed. */
 export async function checkHistories(directory: string, durability: string | null): Promise<HistoryFindings> {
   const names = (await readdir(directory)).filter((name) => name.endsWith('.ndjson')).sort()
   const checker = new HistoryChecker(durability)
-  const unavailability = new Unavailability(SETTLE_MS)
+  const unavailability = new Unavailability(FAULT_ATTRIBUTION_MS)
   const finalHighWatermarks = new Map<number, number>()
   for await (const event of mergeEvents(names.map((name) => readHistory(join(directory, name))))) {
     checker.add(event)

@@ -18,7 +18,7 @@ export interface ReplicaComparison {
   readonly problems: readonly string[]
 }
 
-/** Maximum problems reported per directory: corruption in one place invalidates every later index entry. */
+/** Limits the problems reported per directory, because one corruption invalidates every later index entry. */
 const PROBLEMS_SHOWN_MAX = 3
 
 interface Batch {
@@ -69,8 +69,10 @@ async function segmentProblems(directory: string): Promise<string[]> {
   try {
     const report = await verifySegment(directory)
     const problems = report.problems.map(({ path, position, reason }) => `${path} at byte ${position}: ${reason}`)
-    const rest = problems.length - PROBLEMS_SHOWN_MAX
-    return rest > 0 ? [...problems.slice(0, PROBLEMS_SHOWN_MAX), `${directory}: and ${rest} more`] : problems
+    const omittedCount = problems.length - PROBLEMS_SHOWN_MAX
+    return omittedCount > 0
+      ? [...problems.slice(0, PROBLEMS_SHOWN_MAX), `${directory}: and ${omittedCount} more`]
+      : problems
   } catch (error) {
     return [`${directory} cannot be verified: ${String(error)}`]
   }
@@ -87,8 +89,8 @@ async function next(batches: AsyncGenerator<Batch, string>): Promise<Batch | str
 }
 
 /**
- * Batches of all segments in order of offset.
- * @returns why there are no more
+ * Yields the batches of all segments in offset order.
+ * @returns the reason why there are no more batches
  */
 async function* batchesOf(directory: string): AsyncGenerator<Batch, string> {
   const names = await readdir(directory).catch(() => null)

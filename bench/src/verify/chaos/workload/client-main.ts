@@ -1,6 +1,6 @@
 /**
- * A client process: runs the job given as its only argument until it is stopped, and exits when the parent process
- * does.
+ * Entry point of a client process. It runs the job that is passed as its only argument, until the job finishes or the
+ * parent sends `stop`. It also exits when the parent process exits.
  */
 import { feed } from '../groups/feed.ts'
 import { kafkaMember } from '../groups/kafka-member.ts'
@@ -33,7 +33,7 @@ async function run(job: ClientJob): Promise<void> {
   process.send?.({ kind: 'started' } satisfies ClientMessage)
   await Promise.race([client.ended, stopped])
   const notes = await client.stop()
-  process.send?.({ kind: 'done', notes } satisfies ClientMessage, () => process.exit(0))
+  process.send?.({ kind: 'done', counters: notes } satisfies ClientMessage, () => process.exit(0))
 }
 
 async function start(job: ClientJob): Promise<RunningClient> {

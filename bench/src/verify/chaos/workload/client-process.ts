@@ -10,15 +10,15 @@ import type { ClientCommand, ClientJob, ClientMessage } from './job.ts'
 const EXTENSION = import.meta.filename.slice(-3)
 /** Maximum time for a transactional client to commit a transaction, whatever has happened to the brokers. */
 const COMMIT_TIMEOUT_MS = 60_000
-/** Longer than the longest delivery timeout. */
+/** How long a client may take to stop. This exceeds the longest delivery timeout. */
 const STOP_TIMEOUT_MS = 180_000
 
 export class ClientProcess {
   readonly name: string
   /** Resolves with the client's counters. Rejects if the client fails or exits unexpectedly. */
   readonly done: Promise<Readonly<Record<string, number>>>
-  /** Resolves when the client reports its first record; only services do. */
-  readonly working: Promise<void>
+  /** Resolves when the client reports its first record. Only `serve-orders` jobs report this. */
+  readonly firstRecordReceived: Promise<void>
   readonly #child: ChildProcess
 
   private constructor(name: string, child: ChildProcess) {
@@ -26,13 +26,13 @@ export class ClientProcess {
     this.#child = child
     this.done = new Promise((resolve, reject) => {
       child.on('message', (message: ClientMessage) => {
-        if (message.kind === 'done') resolve(message.notes)
+        if (message.kind === 'done') resolve(message.counters)
         else if (message.kind === 'failed') reject(new Error(`${name} failed: ${message.message}`))
       })
       child.once('exit', (status, signal) => reject(new Error(`${name} exited with ${signal ?? `status ${status}`}`)))
     })
     this.done.catch(() => {})
-    this.working = new Promise((resolve) => {
+    this.firstRecordReceived = new Promise((resolve) => {
       child.on('message', (message: ClientMessage) => {
         if (message.kind === 'working') resolve()
       })
@@ -88,8 +88,8 @@ export class ClientProcess {
     await pausing.catch((error: unknown) => {
       throw new Error(`${this.name} has committed no transaction for ${COMMIT_TIMEOUT_MS} ms`, { cause: error })
     })
-    // The client reports before it stops itself. A SIGCONT in between would be lost, and it would stay paused
-    // indefinitely.
+    // The client sends its message just before it pauses itself. A SIGCONT in between would have no effect and the
+    // client would stay paused indefinitely, so wait until it has paused.
     while (isProcessStopped(this.#child.pid!) === false) await sleep(1, undefined, { signal })
   }
 

@@ -1,6 +1,6 @@
 /**
- * Consumers of a failure run. Each reads all partitions with a real client library and records every batch in the
- * history.
+ * Consumers of a fault-injection run. Each reads all partitions with a real client library and records every batch in
+ * the history.
  *
  * Each seeks back now and then, and sometimes replaces its subscription by a new one. Meanwhile another client polls
  * the leaders for the end offsets.

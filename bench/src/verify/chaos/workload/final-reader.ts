@@ -8,7 +8,7 @@ import { HistoryFile } from './history-file.ts'
 import type { FinalReadJob, RunningClient } from './job.ts'
 import { appendBatch } from './value-runs.ts'
 
-/** `ended` resolves when everything is read. */
+/** Starts the final read. The returned client's `ended` promise resolves when everything is read. */
 export function finalRead(job: FinalReadJob): RunningClient {
   const history = new HistoryFile(job.historyPath)
   const counts = { records: 0 }

@@ -1,5 +1,5 @@
 /**
- * Writes one process's history: one line per event, in the order of its clock.
+ * Writes one process's history: one JSON line per event, in timestamp order.
  *
  * Events reach the page cache when `flush` is called or the buffer is full. Killing the process loses the buffered
  * events.

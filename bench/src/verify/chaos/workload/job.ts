@@ -2,7 +2,7 @@
 import type { LibraryName } from '../libraries/client-library.ts'
 
 export interface RunPartition {
-  /** Number of the partition in the history. */
+  /** Identifies the partition in the history. */
   readonly number: number
   readonly topic: string
   readonly partition: number
@@ -94,11 +94,12 @@ export interface QueueWorkerJob {
   readonly queue: string
   readonly lockMs: number
   /** Uses `take` instead of a handler. */
-  readonly isByHand: boolean
+  readonly usesManualTake: boolean
 }
 
 interface TransactionJob extends Job {
   readonly name: string
+  /** Identifies the client within the run. */
   readonly client: number
   /** Number of times that the client's process has been started. */
   readonly startCount: number
@@ -120,7 +121,9 @@ export interface CopyRecordsJob extends TransactionJob {
   readonly kind: 'copy-records'
   readonly library: 'stratalog' | 'java'
   readonly group: string
+  /** The source topic. */
   readonly from: string
+  /** The destination topic. */
   readonly to: string
   /** Fraction of the records that is copied, 0..1. */
   readonly share: number
@@ -136,7 +139,9 @@ export interface ServeOrdersJob {
   /** Number of times that the service's process has been started. */
   readonly startCount: number
   readonly group: string
+  /** The topic from which orders are read. */
   readonly orders: string
+  /** The topics to which results are written. */
   readonly results: readonly string[]
   readonly sessionTimeoutMs: number
 }
@@ -162,10 +167,11 @@ export type ClientMessage =
   | { readonly kind: 'working' }
   /** The client is about to pause itself, as requested. */
   | { readonly kind: 'pausing' }
-  | { readonly kind: 'done'; readonly notes: Readonly<Record<string, number>> }
+  | { readonly kind: 'done'; readonly counters: Readonly<Record<string, number>> }
   | { readonly kind: 'failed'; readonly message: string }
 
 export interface RunningClient {
+  /** Resolves if the client finishes its work, and rejects if it fails. */
   readonly ended: Promise<void>
   /** Makes the next transaction commit pause the process (SIGSTOP). */
   pauseAtCommit?(): void

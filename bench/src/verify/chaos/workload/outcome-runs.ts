@@ -1,7 +1,8 @@
 /**
- * Joins outcomes of single values into events: consecutive values at consecutive offsets are one line.
+ * Merges the send outcomes of individual values into history events. A run of consecutive values with the same outcome
+ * and consecutive offsets becomes one event.
  *
- * An outcome is written at most one turn of the event loop after it occurs. An event's timestamp is therefore never
+ * An outcome is written after it occurs, by at most one turn of the event loop. An event's timestamp is therefore never
  * earlier than its outcomes.
  */
 import type { HistoryEvent } from '../../history/index.ts'
@@ -12,7 +13,7 @@ type Outcome =
       readonly kind: 'ok'
       readonly offset: number
       readonly acks: 'all' | 'leader'
-      /** Unset where the protocol does not report it. */
+      /** The durability level of the write. Unset if the protocol does not report it. */
       readonly durability?: string
       /** Epoch of the leader that responded; unset when unknown. */
       readonly leader?: number
@@ -40,7 +41,7 @@ export class OutcomeRuns {
     const key = `${producer}/${partition}`
     const run = this.#runs.get(key)
     if (run !== undefined) {
-      if (continues(run, sequence, outcome)) {
+      if (continuesRun(run, sequence, outcome)) {
         run.count++
         return
       }
@@ -63,12 +64,12 @@ export class OutcomeRuns {
   }
 }
 
-function continues(run: Run, sequence: number, outcome: Outcome): boolean {
+function continuesRun(run: Run, sequence: number, outcome: Outcome): boolean {
   if (sequence !== run.first + run.count || outcome.kind !== run.outcome.kind) return false
   if (outcome.kind !== 'ok' || run.outcome.kind !== 'ok') {
     return outcome.kind !== 'ok' && run.outcome.kind !== 'ok' && outcome.error === run.outcome.error
   }
   const { offset, durability, leader } = run.outcome
-  const follows = offset < 0 ? outcome.offset < 0 : outcome.offset === offset + run.count
-  return follows && outcome.durability === durability && outcome.leader === leader
+  const isNextOffset = offset < 0 ? outcome.offset < 0 : outcome.offset === offset + run.count
+  return isNextOffset && outcome.durability === durability && outcome.leader === leader
 }

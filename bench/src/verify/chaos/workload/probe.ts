@@ -1,6 +1,6 @@
 /**
  * A producer that sends a small value every millisecond to one partition and measures the gaps between
- * acknowledgements: how long a user would have been unable to write.
+ * acknowledgements. A gap shows how long a user would have been unable to write.
  */
 import { createProducer, isStratalogError, type Producer } from '@stratalog/producer'
 
@@ -25,7 +25,7 @@ export class Probe {
     this.#timer = setInterval(() => this.#tick(), INTERVAL_MS)
   }
 
-  /** The longest gap since the last call, including the current one, and the errors since. */
+  /** Returns and resets the longest gap and the errors since the last call. A gap that is still open counts too. */
   takeGap(): { readonly gapMs: number; readonly errorCodes: readonly string[] } {
     const nowMs = performance.now()
     const gapMs = Math.max(this.#longestMs, this.#lastOkMs === null ? 0 : nowMs - this.#lastOkMs)
@@ -41,12 +41,12 @@ export class Probe {
   }
 
   #tick(): void {
-    const due = Math.floor((performance.now() - this.#startedMs) / INTERVAL_MS)
+    const dueCount = Math.floor((performance.now() - this.#startedMs) / INTERVAL_MS)
     // Skip the values that became due while this process was stalled, because they would hide a gap.
-    const skipped = due - this.counts.sent - 10
+    const skipped = dueCount - this.counts.sent - 10
     if (skipped > 0) this.#startedMs += skipped * INTERVAL_MS
-    const until = Math.min(due, this.counts.sent + 10)
-    while (this.counts.sent < until && this.#outstanding < OUTSTANDING_MAX) this.#send()
+    const targetCount = Math.min(dueCount, this.counts.sent + 10)
+    while (this.counts.sent < targetCount && this.#outstanding < OUTSTANDING_MAX) this.#send()
   }
 
   #send(): void {

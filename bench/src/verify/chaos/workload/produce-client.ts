@@ -1,6 +1,6 @@
 /**
- * Producers of a failure run. Each is an idempotent producer of a real client library, and sends unique values at a
- * steady rate.
+ * Producers of a fault-injection run. Each is an idempotent producer of a real client library, and sends unique values
+ * at a steady rate.
  *
  * Values are sent when they are due, without waiting for acknowledgements, while at most OUTSTANDING_MAX are in flight.
  * Each burst of a few values goes to one partition. An occasional value exceeds the topic's size limit, and must be
@@ -25,7 +25,7 @@ const DELIVERY_TIMEOUT_MS_MIN = 120_000
  * Size of the range of producer numbers that each producer of the job gets. After a fatal error, its replacement takes
  * the next number.
  */
-const SERIES_LENGTH = 1000
+const PRODUCER_NUMBER_RANGE = 1000
 
 type ProducerSpec = ProduceJob['producers'][number]
 
@@ -56,10 +56,10 @@ class ProducerLoad {
   readonly #startedMs = performance.now()
   readonly #counts = { sent: 0, ok: 0, refused: 0, unknown: 0, duplicates: 0, producers: 1 }
   #sender: Sender
-  #number: number
+  #producerNumber: number
   #sequences: number[]
   #outstanding = 0
-  #due = 0
+  #scheduledCount = 0
 
   constructor(
     job: ProduceJob,
@@ -73,8 +73,8 @@ class ProducerLoad {
     this.#library = library
     this.#history = history
     this.#outcomes = outcomes
-    this.#number = spec.producer * SERIES_LENGTH
-    this.#sender = this.#create()
+    this.#producerNumber = spec.producer * PRODUCER_NUMBER_RANGE
+    this.#sender = this.#openSender()
     this.#sequences = job.partitions.map(() => 0)
     this.#timer = setInterval(() => this.#tick(), TICK_MS)
   }
@@ -86,29 +86,29 @@ class ProducerLoad {
     return this.#counts
   }
 
-  #create(): Sender {
+  #openSender(): Sender {
     const { acks } = this.#spec
     const { bootstrap } = this.#job
     const shortestMs = this.#library.toleratesFailures ? 0 : DELIVERY_TIMEOUT_MS_MIN
     const deliveryTimeoutMs = Math.max(shortestMs, this.#spec.deliveryTimeoutMs)
-    return this.#library.openSender({ bootstrap, clientId: `chaos-${this.#number}`, acks, deliveryTimeoutMs })
+    return this.#library.openSender({ bootstrap, clientId: `chaos-${this.#producerNumber}`, acks, deliveryTimeoutMs })
   }
 
   #tick(): void {
-    const due = ((performance.now() - this.#startedMs) * this.#spec.rate) / 1000
-    while (this.#due < due) {
-      const count = Math.min(1 + Math.floor(Math.random() * BURST_MAX), Math.ceil(due - this.#due))
-      this.#due += count
-      if (this.#outstanding + count <= OUTSTANDING_MAX) this.#burst(count)
+    const dueCount = ((performance.now() - this.#startedMs) * this.#spec.rate) / 1000
+    while (this.#scheduledCount < dueCount) {
+      const count = Math.min(1 + Math.floor(Math.random() * BURST_MAX), Math.ceil(dueCount - this.#scheduledCount))
+      this.#scheduledCount += count
+      if (this.#outstanding + count <= OUTSTANDING_MAX) this.#sendBurst(count)
     }
   }
 
-  #burst(count: number): void {
+  #sendBurst(count: number): void {
     const index = Math.floor(Math.random() * this.#job.partitions.length)
     const { number: partition, topic, partition: topicPartition } = this.#job.partitions[index]!
     const first = this.#sequences[index]!
     this.#sequences[index] = first + count
-    const producer = this.#number
+    const producer = this.#producerNumber
     this.#history.append({ kind: 'invoke', producer, partition, first, count })
     const { valueBytesMin, valueBytesMax } = this.#spec
     for (let sequence = first; sequence < first + count; sequence++) {
@@ -136,15 +136,15 @@ class ProducerLoad {
     const { kind, error, isFatal } = outcome
     this.#counts[kind === 'fail' ? 'refused' : 'unknown']++
     this.#outcomes.add(producer, partition, sequence, { kind, error })
-    if (producer === this.#number && isFatal) this.#replace()
+    if (producer === this.#producerNumber && isFatal) this.#replaceSender()
   }
 
-  #replace(): void {
+  #replaceSender(): void {
     const old = this.#sender
-    this.#number++
+    this.#producerNumber++
     this.#counts.producers++
     this.#sequences = this.#job.partitions.map(() => 0)
-    this.#sender = this.#create()
+    this.#sender = this.#openSender()
     old.close(0).catch((error: unknown) => console.error(error))
   }
 }

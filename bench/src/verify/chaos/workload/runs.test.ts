@@ -70,7 +70,7 @@ test('a batch is split into runs of values and foreign records', () => {
   const record = (offset: number, partition: number, producer: number, sequence: number) => {
     return { offset, rawValue: encodeValue({ producer, partition, sequence }, 64) }
   }
-  const { runs, strange } = batchContent(3, [
+  const { runs, invalidRecords } = batchContent(3, [
     record(5, 3, 1, 0),
     record(6, 3, 1, 1),
     record(7, 3, 2, 9),
@@ -84,7 +84,7 @@ test('a batch is split into runs of values and foreign records', () => {
     [9, 2, 10, 1],
   ])
   assert.deepEqual(
-    strange.map(({ offset }) => offset),
+    invalidRecords.map(({ offset }) => offset),
     [10, 11],
   )
 })

@@ -1,6 +1,6 @@
 /**
- * Converts a consumer's batch for the history: ranges of consecutive values, and records that are not values of the
- * run.
+ * Converts a consumed batch into history events. It splits the batch into runs of consecutive values, and invalid
+ * records that no producer sent to this partition.
  */
 import { decodeValue, type ValueRun } from '../../history/index.ts'
 import type { ReadBatch } from '../libraries/client-library.ts'
@@ -8,17 +8,17 @@ import type { HistoryFile } from './history-file.ts'
 
 export interface BatchContent {
   readonly runs: readonly ValueRun[]
-  readonly strange: readonly { readonly offset: number; readonly reason: string }[]
+  readonly invalidRecords: readonly { readonly offset: number; readonly reason: string }[]
 }
 
 /** Appends a batch to the history and returns its value count. `partition` is the number used in the history. */
 export function appendBatch(history: HistoryFile, consumer: number, partition: number, batch: ReadBatch): number {
-  const { runs, strange } = batchContent(partition, batch)
+  const { runs, invalidRecords } = batchContent(partition, batch)
   const source = { consumer, partition }
   const { leaderEpoch: epoch, servingEpoch: leader } = batch
   if (runs.length > 0)
     history.append({ kind: 'poll', ...source, epoch, ...(leader === undefined ? {} : { leader }), runs })
-  for (const each of strange) history.append({ kind: 'strange', ...source, ...each })
+  for (const each of invalidRecords) history.append({ kind: 'strange', ...source, ...each })
   return runs.reduce((sum, run) => sum + run[3], 0)
 }
 
@@ -28,11 +28,12 @@ export function batchContent(
   records: Iterable<{ readonly offset: number; readonly rawValue: Uint8Array | null }>,
 ): BatchContent {
   const runs: [number, number, number, number][] = []
-  const strange: { offset: number; reason: string }[] = []
+  const invalidRecords: { offset: number; reason: string }[] = []
   for (const { offset, rawValue } of records) {
     const name = decodeValue(rawValue)
-    if (typeof name === 'string') strange.push({ offset, reason: name })
-    else if (name.partition !== partition) strange.push({ offset, reason: `a value of partition ${name.partition}` })
+    if (typeof name === 'string') invalidRecords.push({ offset, reason: name })
+    else if (name.partition !== partition)
+      invalidRecords.push({ offset, reason: `a value of partition ${name.partition}` })
     else {
       const run = runs.at(-1)
       const isNext =
@@ -41,5 +42,5 @@ export function batchContent(
       else runs.push([offset, name.producer, name.sequence, 1])
     }
   }
-  return { runs, strange }
+  return { runs, invalidRecords }
 }

@@ -17,6 +17,6 @@ export function verdictOf(events: readonly HistoryEvent[]): Verdict {
 }
 
 /** The kinds of illegal anomalies in a verdict. */
-export function kinds(verdict: Verdict): AnomalyKind[] {
+export function illegalKinds(verdict: Verdict): AnomalyKind[] {
   return verdict.anomalies.filter(({ illegal }) => illegal).map(({ kind }) => kind)
 }

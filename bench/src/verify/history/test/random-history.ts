@@ -1,16 +1,18 @@
 /**
- * Random valid histories for the checker's tests: a tiny log of several partitions with concurrent producers, control
- * batches that take offsets, values of unknown outcome that were written or not, refused ones, seeks and final reads.
- * Deterministic by its random numbers.
+ * Generates random valid histories for the checker's tests. They cover several partitions, concurrent producers,
+ * control batches that occupy offsets, rejected values, values with an unknown outcome, seeks and final reads. The
+ * result depends only on the random numbers.
  */
 import * as fc from '@stratalog/test-support/fast-check'
 import type { HistoryEvent } from '../history-event.ts'
 
-/** Draws from [0, 1). */
+/** Returns a random number in [0, 1). */
 export type Random = () => number
 
 /** Uniformly distributed over [0, 1), unlike fast-check's own floats, which are mostly close to 0. */
-export const NUMBERS: fc.Arbitrary<fc.Stream<number>> = fc.infiniteStream(fc.nat(9999).map((number) => number / 10_000))
+export const UNIFORM_NUMBERS: fc.Arbitrary<fc.Stream<number>> = fc.infiniteStream(
+  fc.nat(9999).map((number) => number / 10_000),
+)
 
 interface Slot {
   readonly producer: number
@@ -25,7 +27,7 @@ interface Reader {
 
 interface RandomPartition {
   readonly partition: number
-  /** null = a control batch. */
+  /** The value at each offset, or null for a control batch. */
   readonly log: (Slot | null)[]
   readonly nextSequences: number[]
   readonly readers: Reader[]
@@ -39,7 +41,7 @@ export interface RandomHistoryOptions {
   readonly consumers: number
 }
 
-/** A history without anomalies (but for send-skip), in order of time. */
+/** Returns a history in time order whose only possible anomaly is the allowed `send-skip`. */
 export function randomHistory(random: Random, options: RandomHistoryOptions): HistoryEvent[] {
   return new RandomHistory(random, options).run()
 }
@@ -49,7 +51,7 @@ class RandomHistory {
   readonly #options: RandomHistoryOptions
   readonly #events: HistoryEvent[] = []
   readonly #partitions: RandomPartition[]
-  #at = 0
+  #clockMs = 0
 
   constructor(random: Random, options: RandomHistoryOptions) {
     this.#random = random
@@ -68,12 +70,12 @@ class RandomHistory {
       for (const { consumer } of partition.readers) this.#push({ kind: 'place', consumer, ...at(partition), offset: 0 })
     }
     for (let step = 0; step < this.#options.steps; step++) {
-      const partition = this.#partitions[this.#below(this.#partitions.length)]!
+      const partition = this.#partitions[this.#randomIntBelow(this.#partitions.length)]!
       const choice = this.#random()
       if (choice < 0.5) this.#send(partition)
-      else if (choice < 0.9) this.#poll(partition, partition.readers[this.#below(partition.readers.length)]!)
+      else if (choice < 0.9) this.#poll(partition, partition.readers[this.#randomIntBelow(partition.readers.length)]!)
       else if (choice < 0.94) this.#elect(partition)
-      else if (choice < 0.97) this.#seek(partition, partition.readers[this.#below(partition.readers.length)]!)
+      else if (choice < 0.97) this.#seek(partition, partition.readers[this.#randomIntBelow(partition.readers.length)]!)
       else this.#requestBounds(partition)
     }
     for (const partition of this.#partitions) this.#finish(partition)
@@ -81,9 +83,9 @@ class RandomHistory {
   }
 
   #send(partition: RandomPartition): void {
-    const producer = this.#below(this.#options.producers)
+    const producer = this.#randomIntBelow(this.#options.producers)
     const first = partition.nextSequences[producer]!
-    const count = 1 + this.#below(3)
+    const count = 1 + this.#randomIntBelow(3)
     partition.nextSequences[producer] = first + count
     const values = { producer, ...at(partition), first, count }
     this.#push({ kind: 'invoke', ...values })
@@ -108,7 +110,7 @@ class RandomHistory {
     while (partition.log[reader.position] === null) reader.position++
     const runs: [number, number, number, number][] = []
     const epoch = partition.log[reader.position]?.epoch
-    for (let remaining = 1 + this.#below(8); remaining > 0; remaining--) {
+    for (let remaining = 1 + this.#randomIntBelow(8); remaining > 0; remaining--) {
       const slot = partition.log[reader.position]
       if (slot === undefined || slot === null || slot.epoch !== epoch) break
       const last = runs.at(-1)
@@ -126,30 +128,37 @@ class RandomHistory {
   }
 
   #seek(partition: RandomPartition, reader: Reader): void {
-    reader.position = this.#below(partition.log.length + 1)
+    reader.position = this.#randomIntBelow(partition.log.length + 1)
     this.#push({ kind: 'place', consumer: reader.consumer, ...at(partition), offset: reader.position })
   }
 
   #requestBounds(partition: RandomPartition): void {
-    const asker = this.#below(2)
+    const asker = this.#randomIntBelow(2)
     this.#push({ kind: 'ask', asker, ...at(partition) })
-    this.#push({ kind: 'bounds', asker, ...at(partition), epoch: partition.epoch, logStart: 0, ...ends(partition) })
+    this.#push({
+      kind: 'bounds',
+      asker,
+      ...at(partition),
+      epoch: partition.epoch,
+      logStart: 0,
+      ...endOffsetsOf(partition),
+    })
   }
 
   #finish(partition: RandomPartition): void {
     const reader = { consumer: this.#options.consumers, position: 0 }
     this.#push({ kind: 'place', consumer: reader.consumer, ...at(partition), offset: 0 })
     while (partition.log.slice(reader.position).some((slot) => slot !== null)) this.#poll(partition, reader)
-    this.#push({ kind: 'final', ...at(partition), ...ends(partition) })
+    this.#push({ kind: 'final', ...at(partition), ...endOffsetsOf(partition) })
   }
 
-  #below(count: number): number {
+  #randomIntBelow(count: number): number {
     return Math.floor(this.#random() * count)
   }
 
   #push(event: HistoryEvent): void {
-    this.#at += this.#random()
-    this.#events.push({ ...event, at: this.#at })
+    this.#clockMs += this.#random()
+    this.#events.push({ ...event, at: this.#clockMs })
   }
 }
 
@@ -157,6 +166,6 @@ function at({ partition }: RandomPartition): { at: number; partition: number } {
   return { at: 0, partition }
 }
 
-function ends({ log }: RandomPartition): { visibleEnd: number; highWatermark: number } {
+function endOffsetsOf({ log }: RandomPartition): { visibleEnd: number; highWatermark: number } {
   return { visibleEnd: log.findLastIndex((slot) => slot !== null) + 1, highWatermark: log.length }
 }

@@ -1,7 +1,7 @@
 /**
  * Random valid histories of transactions, for the checker's tests: producers that write to several partitions, and
  * members of a group that read one partition, write to another and commit their offsets. Some transactions fail, some
- * have an unknown outcome, and some clients are killed on the way. Deterministic by its random numbers.
+ * have an unknown outcome, and some clients are killed. The result depends only on the random numbers.
  */
 import type { HistoryEvent, OffsetRange, ValueRun } from '../history-event.ts'
 import type { Random } from './random-history.ts'
@@ -11,7 +11,7 @@ interface Slot {
   readonly sequence: number
 }
 
-/** `null`: a marker, or a record of a transaction that was aborted. */
+/** The value at each offset, or null for a transaction marker or a record of an aborted transaction. */
 type Log = (Slot | null)[]
 
 interface Sent extends Slot {
@@ -31,10 +31,10 @@ export interface RandomTransactionsOptions {
 }
 
 export const GROUP = 'copiers'
-const READERS = 2
-const FINAL_READER = READERS
+const READER_COUNT = 2
+const FINAL_READER = READER_COUNT
 
-/** A history without anomalies (but for send-skip), in order of time. */
+/** Returns a history in time order whose only possible anomaly is the allowed `send-skip`. */
 export function randomTransactions(random: Random, options: RandomTransactionsOptions): HistoryEvent[] {
   return new RandomTransactions(random, options).run()
 }
@@ -49,7 +49,7 @@ class RandomTransactions {
   readonly #positions: number[][]
   readonly #groupOffsets: number[]
   #producerCount = 0
-  #at = 0
+  #clockMs = 0
 
   constructor(random: Random, { steps, partitions, writers }: RandomTransactionsOptions) {
     this.#random = random
@@ -62,11 +62,11 @@ class RandomTransactions {
 
   run(): HistoryEvent[] {
     for (let step = 0; step < this.#steps; step++) {
-      const writer = this.#below(this.#writers.length)
+      const writer = this.#randomIntBelow(this.#writers.length)
       const choice = this.#random()
-      if (choice < 0.4) this.#transact(writer, this.#somePartitions(), [], null)
-      else if (choice < 0.7) this.#copy(writer, this.#below(this.#logs.length))
-      else this.#poll(this.#below(READERS), this.#below(this.#logs.length))
+      if (choice < 0.4) this.#transact(writer, this.#randomPartitions(), [], null)
+      else if (choice < 0.7) this.#copy(writer, this.#randomIntBelow(this.#logs.length))
+      else this.#poll(this.#randomIntBelow(READER_COUNT), this.#randomIntBelow(this.#logs.length))
     }
     for (const [partition, log] of this.#logs.entries()) {
       this.#poll(FINAL_READER, partition, log.length)
@@ -81,9 +81,9 @@ class RandomTransactions {
   /** Processes the records after the group's committed offset. */
   #copy(writer: number, partition: number): void {
     const first = this.#groupOffsets[partition]!
-    const end = Math.min(first + 1 + this.#below(5), this.#logs[partition]!.length)
+    const end = Math.min(first + 1 + this.#randomIntBelow(5), this.#logs[partition]!.length)
     if (end === first) return
-    const isCommitted = this.#transact(writer, this.#somePartitions(), [[partition, first, end]], GROUP)
+    const isCommitted = this.#transact(writer, this.#randomPartitions(), [[partition, first, end]], GROUP)
     if (isCommitted) this.#groupOffsets[partition] = end
   }
 
@@ -100,7 +100,7 @@ class RandomTransactions {
     const sent: Sent[] = []
     for (const partition of partitions) {
       const first = writer.nextSequences[partition]!
-      const count = 1 + this.#below(3)
+      const count = 1 + this.#randomIntBelow(3)
       writer.nextSequences[partition] = first + count
       this.#push({ kind: 'invoke', at: 0, producer, transaction, partition, first, count })
       for (let added = 0; added < count; added++) sent.push({ partition, producer, sequence: first + added })
@@ -110,7 +110,7 @@ class RandomTransactions {
     const isCommitted = isCommitRequested && this.#random() < 0.8
     for (const { partition, ...slot } of sent) this.#logs[partition]!.push(isCommitted ? slot : null)
     for (const partition of partitions) this.#logs[partition]!.push(null)
-    if (this.#random() < 0.3) this.#poll(this.#below(READERS), this.#below(this.#logs.length))
+    if (this.#random() < 0.3) this.#poll(this.#randomIntBelow(READER_COUNT), this.#randomIntBelow(this.#logs.length))
     const fate = this.#random()
     if (fate < 0.1) this.#writers[index] = this.#newWriter()
     else if (fate < 0.2 && isCommitRequested)
@@ -119,7 +119,7 @@ class RandomTransactions {
     return isCommitted
   }
 
-  #poll(consumer: number, partition: number, countMax: number = 1 + this.#below(8)): void {
+  #poll(consumer: number, partition: number, countMax: number = 1 + this.#randomIntBelow(8)): void {
     const log = this.#logs[partition]!
     const first = this.#positions[consumer]![partition]!
     const end = Math.min(first + countMax, log.length)
@@ -137,16 +137,16 @@ class RandomTransactions {
     return { producer: this.#producerCount, transaction: 0, nextSequences: this.#logs.map(() => 0) }
   }
 
-  #somePartitions(): number[] {
+  #randomPartitions(): number[] {
     return this.#logs.flatMap((_, partition) => (this.#random() < 0.5 ? [partition] : []))
   }
 
-  #below(count: number): number {
+  #randomIntBelow(count: number): number {
     return Math.floor(this.#random() * count)
   }
 
   #push(event: HistoryEvent): void {
-    this.#at += this.#random()
-    this.#events.push({ ...event, at: this.#at })
+    this.#clockMs += this.#random()
+    this.#events.push({ ...event, at: this.#clockMs })
   }
 }

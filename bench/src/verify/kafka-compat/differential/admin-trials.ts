@@ -1,6 +1,9 @@
-/** Trials that create, grow, trim and delete a topic, and describe it after each step. */
+/**
+ * Trials (random request sequences that are sent to both Kafka and Stratalog) that create a topic, add partitions,
+ * delete records and delete the topic. The topic is described after each step.
+ */
 import { CreatePartitions, CreateTopics, DeleteRecords, DeleteTopics, ListOffsets, Metadata } from '@stratalog/kafka'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import type { RequestTarget } from '../requests/request-case.ts'
 import { batchOf, produce } from '../requests/topics.ts'
 import { passBarrier } from './metadata-barrier.ts'
@@ -10,15 +13,15 @@ const TIMEOUT_MS = 10_000
 const NAME_LENGTH_MAX = 249
 
 export const adminTrial: Trial = (choices) => {
-  const { name: plain } = choices
-  const name = choices.mostly(plain, [
-    ...['_', '__', '.', '-', '__strimzi_'].map((prefix) => prefix + plain),
-    ...['.', ' ', '/', 'ü', '_A.b'].map((suffix) => plain + suffix),
-    `__${plain.replaceAll('-', '_')}`,
-    ...[NAME_LENGTH_MAX, NAME_LENGTH_MAX + 1].map((length) => plain.padEnd(length, 'x')),
+  const { name: baseName } = choices
+  const name = choices.mostly(baseName, [
+    ...['_', '__', '.', '-', '__strimzi_'].map((prefix) => prefix + baseName),
+    ...['.', ' ', '/', 'ü', '_A.b'].map((suffix) => baseName + suffix),
+    `__${baseName.replaceAll('-', '_')}`,
+    ...[NAME_LENGTH_MAX, NAME_LENGTH_MAX + 1].map((length) => baseName.padEnd(length, 'x')),
   ])
   const steps = [createTopic, createPartitions, deleteRecords, listOffsets, listOffsets, append, append, deleteTopic]
-  const later = choices.several(4, 8, () => choices.oneOf(steps)(choices, name))
+  const later = choices.arrayOf(4, 8, () => choices.oneOf(steps)(choices, name))
   return [createTopic(choices, name), ...later].flatMap((step) => [step, describe(choices, name)])
 }
 
@@ -27,7 +30,7 @@ function createTopic(choices: Choices, name: string): Step {
     numPartitions: choices.mostly(choices.between(1, 3), [-1, -1, 0, -2]),
     replicationFactor: choices.mostly(1, [-1, -1, 0, 2, -2]),
   }
-  const assignments = choices.several(1, 2, () => choices.mostly([1], [[], [1, 1], [7], [-1]]))
+  const assignments = choices.arrayOf(1, 2, () => choices.mostly([1], [[], [1, 1], [7], [-1]]))
   const firstIndex = choices.mostly(0, [1, -1])
   const assigned = {
     ...choices.mostly({ numPartitions: -1, replicationFactor: -1 }, [counts]),
@@ -54,7 +57,7 @@ function createTopic(choices: Choices, name: string): Step {
 }
 
 function createPartitions(choices: Choices, name: string): Step {
-  const assigned = choices.several(0, 2, () => ({ brokerIds: choices.mostly([1], [[], [1, 1], [7]]) }))
+  const assigned = choices.arrayOf(0, 2, () => ({ brokerIds: choices.mostly([1], [[], [1, 1], [7]]) }))
   const topic = { name, count: choices.between(-1, 5), assignments: choices.mostly(null, [assigned]) }
   const request = {
     topics: choices.mostly([topic], [[topic], [topic, topic]]),
@@ -125,7 +128,7 @@ function deleteTopic(choices: Choices, name: string): Step {
   }
 }
 
-/** Also waits until all partitions have a leader, so that the next step does not depend on timing. */
+/** Describes the topic, and waits until all partitions have a leader so that the next step is deterministic. */
 function describe(choices: Choices, name: string): Step {
   const version = choices.between(4, 13)
   return {
@@ -143,7 +146,7 @@ function describe(choices: Choices, name: string): Step {
 
 async function awaitLeaders({ connection }: RequestTarget, name: string, partitionCount: number): Promise<void> {
   const partitions = Array.from({ length: partitionCount }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 }))
-  await retried(async () => {
+  await withRetries(async () => {
     const { topics } = await connection.call(ListOffsets, 7, { replicaId: -1, topics: [{ name, partitions }] })
     if (topics[0]?.partitions.some(({ errorCode }) => errorCode !== 0)) throw new Error(`${name} has no leader`)
   })

@@ -1,4 +1,7 @@
-/** Trials that commit, fetch and delete the offsets of a group, with and without a member. */
+/**
+ * Trials (random request sequences that are sent to both Kafka and Stratalog) that commit, fetch and delete the offsets
+ * of a group, with and without a member.
+ */
 import {
   DeleteGroups,
   DescribeGroups,
@@ -7,15 +10,15 @@ import {
   OffsetDelete,
   OffsetFetch,
 } from '@stratalog/kafka'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { GroupMember } from '../requests/group-member.ts'
 import type { RequestTarget } from '../requests/request-case.ts'
 import { createTopic } from '../requests/topics.ts'
 import type { Choices, Step, Trial } from './trial.ts'
 
 /** The topic to which a {@link GroupMember} subscribes. */
-const SUBSCRIBED = 'committed'
-const OTHER = 'committed-elsewhere'
+const SUBSCRIBED_TOPIC = 'committed'
+const OTHER_TOPIC = 'committed-elsewhere'
 const COORDINATOR_NOT_READY = [14, 15, 16]
 const OFFSETS = [-1, -2, -3, -1000, 2 ** 31, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY]
 const METADATA = [null, 'note', 'ü'.repeat(4096), 'x'.repeat(4096), 'x'.repeat(4097)]
@@ -24,7 +27,7 @@ const METADATA = [null, 'note', 'ü'.repeat(4096), 'x'.repeat(4096), 'x'.repeat(
 type Members = Map<string, Pick<GroupMember, 'memberId' | 'generationId'>>
 
 export async function createCommitTopics(target: RequestTarget): Promise<void> {
-  for (const name of [SUBSCRIBED, OTHER]) await createTopic(target, name, {}, 2)
+  for (const name of [SUBSCRIBED_TOPIC, OTHER_TOPIC]) await createTopic(target, name, {}, 2)
 }
 
 export const commitTrial: Trial = (choices) => {
@@ -36,10 +39,13 @@ export const commitTrial: Trial = (choices) => {
     return choices.mostly(commitStep, [() => deleteOffset(choices, groupId), () => deleteGroup(groupId)])()
   }
   const start = prepare(groupId, choices.oneOf([false, false, true]), members)
-  return [start, ...choices.several(3, 6, () => [step(), fetch(choices, groupId)]).flat(), describe(groupId)]
+  return [start, ...choices.arrayOf(3, 6, () => [step(), fetch(choices, groupId)]).flat(), describe(groupId)]
 }
 
-/** Waits for the coordinator. A member stays in the group for its session timeout, which outlasts the trial. */
+/**
+ * Waits for the coordinator, and adds a member if `hasMember` is set. The member stays in the group until its session
+ * times out, which is after the trial.
+ */
 function prepare(groupId: string, hasMember: boolean, members: Members): Step {
   return {
     api: hasMember ? 'JoinGroup' : 'FindCoordinator',
@@ -57,7 +63,7 @@ function prepare(groupId: string, hasMember: boolean, members: Members): Step {
 
 /** Waits for the coordinator. Returns the error code if the group id is rejected, otherwise 0. */
 function awaitCoordinator({ connection }: RequestTarget, groupId: string): Promise<number> {
-  return retried(async () => {
+  return withRetries(async () => {
     const found = await connection.call(FindCoordinator, 2, { key: groupId })
     const errorCode = found.errorCode || (await connection.call(OffsetFetch, 7, { groupId, topics: [] })).errorCode
     if (COORDINATOR_NOT_READY.includes(errorCode)) throw new Error(`the coordinator responds with error ${errorCode}`)
@@ -73,7 +79,12 @@ function commit(choices: Choices, groupId: string, members: Members): Step {
     committedLeaderEpoch: version < 6 ? -1 : choices.mostly(-1, [0, 7, -2, 2 ** 31 - 1]),
     committedMetadata: choices.mostly<string | null>('', METADATA),
   }
-  const topics = [{ name: choices.mostly(SUBSCRIBED, [OTHER, OTHER, 'no-such-topic', 'a/b']), partitions: [partition] }]
+  const topics = [
+    {
+      name: choices.mostly(SUBSCRIBED_TOPIC, [OTHER_TOPIC, OTHER_TOPIC, 'no-such-topic', 'a/b']),
+      partitions: [partition],
+    },
+  ]
   const identity = {
     ...choices.mostly<object>({}, [{ memberId: '' }, { memberId: 'unknown' }]),
     ...choices.mostly<object>(
@@ -95,7 +106,7 @@ function commit(choices: Choices, groupId: string, members: Members): Step {
 
 function fetch(choices: Choices, groupId: string): Step {
   const version = choices.between(2, 9)
-  const named = [SUBSCRIBED, OTHER, 'no-such-topic'].map((name) => ({ name, partitionIndexes: [0, 1, 2] }))
+  const named = [SUBSCRIBED_TOPIC, OTHER_TOPIC, 'no-such-topic'].map((name) => ({ name, partitionIndexes: [0, 1, 2] }))
   const topics = choices.oneOf([named, null])
   return {
     api: 'OffsetFetch',
@@ -118,7 +129,7 @@ function fetch(choices: Choices, groupId: string): Step {
 
 function deleteOffset(choices: Choices, groupId: string): Step {
   const partitions = [{ partitionIndex: choices.between(0, 2) }]
-  const topics = [{ name: choices.oneOf([SUBSCRIBED, OTHER, 'no-such-topic']), partitions }]
+  const topics = [{ name: choices.oneOf([SUBSCRIBED_TOPIC, OTHER_TOPIC, 'no-such-topic']), partitions }]
   return {
     api: 'OffsetDelete',
     input: { topics },

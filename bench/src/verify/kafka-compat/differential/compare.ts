@@ -16,10 +16,10 @@ import { type Difference, KNOWN_DIFFERENCES } from './known-differences.ts'
 import { createBarrier } from './metadata-barrier.ts'
 import { Choices, type Step, type Trial } from './trial.ts'
 
-const PAGE = new URL('../../../../../docs/kafka.md', import.meta.url)
+const KAFKA_DOC_URL = new URL('../../../../../docs/kafka.md', import.meta.url)
 const TRIAL_COUNT = 200
 
-/** Addresses of the reference and of the broker under test. Each is the only broker of its cluster. */
+/** Addresses of the Kafka broker and the Stratalog broker. Each is the only broker of its cluster. */
 type Addresses = readonly [kafka: string, stratalog: string]
 
 export async function compareRandomRequests(
@@ -29,8 +29,8 @@ export async function compareRandomRequests(
 ): Promise<void> {
   const firstSeed = Number(process.env['TEST_SEED'] ?? randomInt(2 ** 30))
   const trialCount = TRIAL_COUNT * Number(process.env['TEST_DEPTH'] ?? 1)
-  const page = await readFile(PAGE, 'utf8')
-  const listed = KNOWN_DIFFERENCES.filter(({ row }) => page.includes(row))
+  const page = await readFile(KAFKA_DOC_URL, 'utf8')
+  const documentedDifferences = KNOWN_DIFFERENCES.filter(({ docPhrase }) => page.includes(docPhrase))
   for (const [family, trial] of Object.entries(await prepareTrials(addresses))) {
     const name = `differential: ${family}, ${trialCount} trials from TEST_SEED=${firstSeed}`
     if (!isChosen(name)) continue
@@ -39,11 +39,11 @@ export async function compareRandomRequests(
     for (let seed = firstSeed; seed < firstSeed + trialCount; seed++) {
       const difference = await firstDifference(addresses, trial(new Choices(family, seed)))
       if (difference === null) continue
-      if (listed.some(({ matches }) => matches(difference))) {
+      if (documentedDifferences.some(({ matches }) => matches(difference))) {
         listedCount++
       } else {
         failedCount++
-        report.failed(`differential: ${family}, TEST_SEED=${seed}`, textOf(difference))
+        report.failed(`differential: ${family}, TEST_SEED=${seed}`, formatDifference(difference))
       }
     }
     if (failedCount === 0) report.passed(name, `${listedCount} ended at a listed difference`)
@@ -89,7 +89,7 @@ function outcomeOf(step: Step, target: RequestTarget): Promise<unknown> {
   return step.run(target).catch((error: Error) => error)
 }
 
-function textOf({ step, earlier, kafka, stratalog }: Difference): string {
+function formatDifference({ step, earlier, kafka, stratalog }: Difference): string {
   const show = (value: unknown): string =>
     inspect(value instanceof Error ? `failed: ${value.message}` : value, {
       depth: null,

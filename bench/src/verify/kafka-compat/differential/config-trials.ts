@@ -1,18 +1,21 @@
-/** Trials that change the settings of a topic, a group or a broker, and read them back. */
+/**
+ * Trials (random request sequences that are sent to both Kafka and Stratalog) that change the settings of a topic, a
+ * group or a broker, and read them back.
+ */
 import { AlterConfigs, CreateTopics, DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
 import { type KnownSetting, type Resource, randomSetting } from './config-values.ts'
 import { passBarrier } from './metadata-barrier.ts'
 import type { Choices, Step, Trial } from './trial.ts'
 
 export const RESOURCE_TYPES = { topic: 2, broker: 4, group: 32 } as const
-/** The sources of DescribeConfigs that mean "set for this topic" and "set for this group". */
+/** The `configSource` values of DescribeConfigs that mean "set for this topic" and "set for this group". */
 const OVERRIDE_SOURCES = [1, 8]
 const OPERATIONS = { set: 0, delete: 1, append: 2, subtract: 3 } as const
 
-export function topicConfigTrial(known: readonly KnownSetting[]): Trial {
+export function topicConfigTrial(knownSettings: readonly KnownSetting[]): Trial {
   return (choices) => {
     const resource = { resourceType: RESOURCE_TYPES.topic, resourceName: choices.name }
-    const configs = choices.several(0, 2, () => randomSetting(choices, known))
+    const configs = choices.arrayOf(0, 2, () => randomSetting(choices, knownSettings))
     const create: Step = {
       api: 'CreateTopics',
       input: { configs },
@@ -26,33 +29,34 @@ export function topicConfigTrial(known: readonly KnownSetting[]): Trial {
         return errorCode
       },
     }
-    return [create, readBack(resource), ...changes(choices, known, resource)]
+    return [create, readBack(resource), ...randomChangeSteps(choices, knownSettings, resource)]
   }
 }
 
-export function groupConfigTrial(known: readonly KnownSetting[]): Trial {
-  return (choices) => changes(choices, known, { resourceType: RESOURCE_TYPES.group, resourceName: choices.name })
+export function groupConfigTrial(knownSettings: readonly KnownSetting[]): Trial {
+  return (choices) =>
+    randomChangeSteps(choices, knownSettings, { resourceType: RESOURCE_TYPES.group, resourceName: choices.name })
 }
 
 /** Uses `validateOnly`, because applying a value such as `max.connections=0` would break the test. */
-export function brokerConfigTrial(known: readonly KnownSetting[]): Trial {
+export function brokerConfigTrial(knownSettings: readonly KnownSetting[]): Trial {
   return (choices) => {
     const resource = { resourceType: RESOURCE_TYPES.broker, resourceName: choices.oneOf(['', '1']) }
-    const configs = [{ ...randomSetting(choices, known), configOperation: OPERATIONS.set }]
+    const configs = [{ ...randomSetting(choices, knownSettings), configOperation: OPERATIONS.set }]
     return [alterIncrementally(resource, configs, true)]
   }
 }
 
-function changes(choices: Choices, known: readonly KnownSetting[], resource: Resource): Step[] {
+function randomChangeSteps(choices: Choices, knownSettings: readonly KnownSetting[], resource: Resource): Step[] {
   const change = (): Step => {
-    const settings = choices.several(1, choices.mostly(1, [3]), () => randomSetting(choices, known))
+    const settings = choices.arrayOf(1, choices.mostly(1, [3]), () => randomSetting(choices, knownSettings))
     const validateOnly = choices.mostly(false, [false, true])
     if (choices.mostly(false, [true])) return alter(resource, settings, validateOnly)
     const operation = (): number => choices.mostly<number>(OPERATIONS.set, Object.values(OPERATIONS))
     const configs = settings.map((setting) => ({ ...setting, configOperation: operation() }))
     return alterIncrementally(resource, configs, validateOnly)
   }
-  return choices.several(3, 5, () => [change(), readBack(resource)]).flat()
+  return choices.arrayOf(3, 5, () => [change(), readBack(resource)]).flat()
 }
 
 function alter(resource: Resource, configs: object[], validateOnly: boolean): Step {

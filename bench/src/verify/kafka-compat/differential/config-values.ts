@@ -1,6 +1,6 @@
 /**
- * Random settings: the names and types that the reference broker lists, with values at and beyond the edges of each
- * type.
+ * Generates random settings. Their names and types are those that the Kafka broker lists. Their values include valid
+ * boundary values and invalid ones.
  */
 import { DescribeConfigs } from '@stratalog/kafka'
 import type { RequestTarget } from '../requests/request-case.ts'
@@ -25,8 +25,8 @@ export interface Setting {
 const INTEGERS = '-3 -2 -1 0 1 2 3 9 10 17 22 23 100 1000 5000 15000 30000 55000 60000 1048575 1048576 3600000'.split(
   ' ',
 )
-const LIMITS = ['2147483647', '2147483648', '9007199254740993', '9223372036854775807', '9223372036854775808']
-const ODD_INTEGERS = ['+7', '007', ' 60000 ', '-0', '1.0', '1e3', '0x10', '1_000']
+const BOUNDARY_INTEGERS = ['2147483647', '2147483648', '9007199254740993', '9223372036854775807', '9223372036854775808']
+const UNUSUALLY_FORMATTED_INTEGERS = ['+7', '007', ' 60000 ', '-0', '1.0', '1e3', '0x10', '1_000']
 const WORDS = [
   ...['producer', 'uncompressed', 'none', 'gzip', 'snappy', 'lz4', 'zstd', 'LZ4', ' zstd'],
   ...['CreateTime', 'LogAppendTime', 'createtime', 'earliest', 'LATEST', 'by_duration:PT1H', 'by_duration:1h'],
@@ -49,15 +49,15 @@ const LISTS = [
 const VALUES: Readonly<Record<number, readonly string[]>> = {
   1: ['true', 'false', 'TRUE', ' False ', 'yes', '1'],
   2: WORDS,
-  3: [...INTEGERS, ...LIMITS, ...ODD_INTEGERS],
+  3: [...INTEGERS, ...BOUNDARY_INTEGERS, ...UNUSUALLY_FORMATTED_INTEGERS],
   4: INTEGERS,
-  5: [...INTEGERS, ...LIMITS, ...ODD_INTEGERS],
+  5: [...INTEGERS, ...BOUNDARY_INTEGERS, ...UNUSUALLY_FORMATTED_INTEGERS],
   6: ['0', '1', '0.5', '.25', '1.', '1e-2', '0.01d', '0.123456789012', '1.5', '-0.1', 'NaN'],
   7: LISTS,
 }
 const FOR_ANY_TYPE = ['', ' ', 'other', null]
 
-/** The settings of a resource that can be changed. */
+/** Lists a resource's settings, except for the read-only ones. */
 export async function listSettings({ connection }: RequestTarget, resource: Resource): Promise<KnownSetting[]> {
   const { results } = await connection.call(DescribeConfigs, 4, {
     resources: [{ ...resource, configurationKeys: null }],
@@ -69,11 +69,11 @@ export async function listSettings({ connection }: RequestTarget, resource: Reso
 
 export function randomSetting(choices: Choices, known: readonly KnownSetting[]): Setting {
   const { name, configType, value } = choices.oneOf(known)
-  const ofType = choices.oneOf(VALUES[configType] ?? FOR_ANY_TYPE)
+  const valueOfType = choices.oneOf(VALUES[configType] ?? FOR_ANY_TYPE)
   const unusual = [
     { name, value },
     { name, value: choices.oneOf(FOR_ANY_TYPE) },
-    { name: choices.oneOf(['no.such.setting', name.toUpperCase(), '']), value: ofType },
+    { name: choices.oneOf(['no.such.setting', name.toUpperCase(), '']), value: valueOfType },
   ]
-  return choices.mostly({ name, value: ofType }, unusual)
+  return choices.mostly({ name, value: valueOfType }, unusual)
 }

@@ -16,7 +16,7 @@ export interface KnownDifference {
   /**
    * A phrase from this difference's row in docs/kafka.md. If the page lacks the phrase, the difference fails the test.
    */
-  readonly row: string
+  readonly docPhrase: string
   readonly matches: (difference: Difference) => boolean
 }
 
@@ -66,34 +66,34 @@ function hasOversizedMetadata({ input }: Step): boolean {
 }
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
-  { row: 'DeleteRecords may also leave a gap', matches: isAfterDeleteRecords },
-  { row: 'a first commit whose partitions are all rejected', matches: isAfterRejectedFirstCommit },
+  { docPhrase: 'DeleteRecords may also leave a gap', matches: isAfterDeleteRecords },
+  { docPhrase: 'a first commit whose partitions are all rejected', matches: isAfterRejectedFirstCommit },
   {
-    row: 'accepted although there is no tiered storage',
+    docPhrase: 'accepted although there is no tiered storage',
     matches: acceptedOnlyByStratalog('topic', /^remote\.storage\.enable$/),
   },
   {
-    row: 'session timeouts and heartbeat intervals of groups have wider ranges',
+    docPhrase: 'session timeouts and heartbeat intervals of groups have wider ranges',
     matches: acceptedOnlyByStratalog(
       'group',
       /^(consumer|share)\.(session\.timeout|heartbeat\.interval|record\.lock\.duration)\.ms$/,
     ),
   },
   {
-    row: 'unknown names are rejected',
+    docPhrase: 'unknown names are rejected',
     matches: brokerSettingRejectedOnlyByStratalog(({ name }) => name === 'no.such.setting' || !/[a-z]/.test(name)),
   },
   {
-    row: 'cannot be changed through the Kafka protocol',
+    docPhrase: 'cannot be changed through the Kafka protocol',
     matches: brokerSettingRejectedOnlyByStratalog(({ name }) =>
       /^(ssl|sasl|listeners?|principal|advertised)\b/.test(name),
     ),
   },
   {
-    row: 'values that cannot take effect are rejected',
+    docPhrase: 'values that cannot take effect are rejected',
     matches: brokerSettingRejectedOnlyByStratalog(
       ({ name, value }) => /^(max\.connections|log\.)/.test(name) && Number(value) <= 0,
     ),
   },
-  { row: 'checked by type and range only', matches: acceptedOnlyByStratalog('broker', /./) },
+  { docPhrase: 'checked by type and range only', matches: acceptedOnlyByStratalog('broker', /./) },
 ]

@@ -3,7 +3,7 @@
  * applied in order, so once a later change is visible, all earlier ones are too.
  */
 import { DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import type { RequestTarget } from '../requests/request-case.ts'
 import { createTopic } from '../requests/topics.ts'
 
@@ -20,7 +20,7 @@ export async function passBarrier({ connection }: RequestTarget): Promise<void> 
   const value = String(++barrierCount)
   const configs = [{ name: KEY, configOperation: 0, value }]
   await connection.call(IncrementalAlterConfigs, 1, { resources: [{ ...RESOURCE, configs }] })
-  await retried(async () => {
+  await withRetries(async () => {
     const { results } = await connection.call(DescribeConfigs, 4, {
       resources: [{ ...RESOURCE, configurationKeys: [KEY] }],
     })

@@ -14,6 +14,7 @@ export interface Step {
 /** Creates the steps of one trial. Trials share no topic or group, so one difference does not cause others. */
 export type Trial = (choices: Choices) => Step[]
 
+/** The seeded random choices of one trial. */
 export class Choices {
   /** A name that no other trial uses. */
   readonly name: string
@@ -38,7 +39,7 @@ export class Choices {
     return min + Math.floor(this.#random() * (max - min + 1))
   }
 
-  several<Item>(min: number, max: number, create: () => Item): Item[] {
+  arrayOf<Item>(min: number, max: number, create: () => Item): Item[] {
     return Array.from({ length: this.between(min, max) }, create)
   }
 }

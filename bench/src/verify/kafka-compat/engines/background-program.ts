@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const DEADLINE_MS = 300_000
-const STOP_MS = 60_000
+const STOP_TIMEOUT_MS = 60_000
 const POLL_MS = 500
-const ERROR_CHARACTERS_MAX = 3000
+const OUTPUT_TAIL_CHARACTERS = 3000
 
 export interface BackgroundOptions {
   readonly cwd?: string
@@ -27,7 +27,7 @@ export class BackgroundProgram implements AsyncDisposable {
     this.#closed = once(this.#child, 'close').catch(() => {})
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
-        this.#output = (this.#output + text).slice(-ERROR_CHARACTERS_MAX)
+        this.#output = (this.#output + text).slice(-OUTPUT_TAIL_CHARACTERS)
       })
     }
     process.once('exit', this.#kill)
@@ -38,7 +38,7 @@ export class BackgroundProgram implements AsyncDisposable {
    *
    * Throws if the program exits or five minutes pass. The message includes the end of its output.
    */
-  async until(what: string, isDone: () => Promise<boolean>): Promise<void> {
+  async waitUntil(description: string, isDone: () => Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + DEADLINE_MS
     let reason = ''
     for (;;) {
@@ -50,7 +50,7 @@ export class BackgroundProgram implements AsyncDisposable {
       const hasEnded = this.#child.exitCode !== null || this.#child.signalCode !== null
       if (hasEnded || performance.now() > deadlineMs) {
         const how = hasEnded ? 'exited' : 'timed out'
-        throw new Error(`${this.#name} ${how} before ${what} ${reason}\n${this.#output}`)
+        throw new Error(`${this.#name} ${how} before ${description} ${reason}\n${this.#output}`)
       }
       await sleep(POLL_MS)
     }
@@ -58,7 +58,7 @@ export class BackgroundProgram implements AsyncDisposable {
 
   /** Stops the program gracefully, and kills it if it does not exit within a minute. */
   async [Symbol.asyncDispose](): Promise<void> {
-    const timer = setTimeout(this.#kill, STOP_MS)
+    const timer = setTimeout(this.#kill, STOP_TIMEOUT_MS)
     this.#child.kill('SIGTERM')
     await this.#closed
     clearTimeout(timer)

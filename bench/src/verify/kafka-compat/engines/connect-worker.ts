@@ -20,7 +20,7 @@ export interface ConnectWorker {
   assertRunning(name: string): Promise<void>
 }
 
-const STRINGS = 'org.apache.kafka.connect.storage.StringConverter'
+const STRING_CONVERTER = 'org.apache.kafka.connect.storage.StringConverter'
 
 /** Writes the worker's configuration into `directory`. `jars` is the class path. */
 export async function prepareWorker(jars: string, directory: string, brokers: string): Promise<ConnectWorker> {
@@ -31,8 +31,8 @@ export async function prepareWorker(jars: string, directory: string, brokers: st
   const properties = {
     'bootstrap.servers': brokers,
     'group.id': 'connect-workers',
-    'key.converter': STRINGS,
-    'value.converter': STRINGS,
+    'key.converter': STRING_CONVERTER,
+    'value.converter': STRING_CONVERTER,
     'offset.flush.interval.ms': 1000,
     'plugin.discovery': 'service_load',
     listeners: url,

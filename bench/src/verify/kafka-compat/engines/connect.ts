@@ -8,11 +8,11 @@ import { type StratalogServer, startStratalog } from '../servers.ts'
 import { BackgroundProgram } from './background-program.ts'
 import { prepareWorker, STORAGE_TOPICS } from './connect-worker.ts'
 import { installConnect } from './java-programs.ts'
-import { sameElements } from './same-elements.ts'
+import { assertSameElements } from './same-elements.ts'
 
 const LINE_COUNT = 2000
 const TOPIC = 'connected'
-const CONNECTORS = 'org.apache.kafka.connect.file'
+const FILE_CONNECTOR_PACKAGE = 'org.apache.kafka.connect.file'
 
 export async function checkConnect(report: Report): Promise<void> {
   const jars = await installConnect()
@@ -31,21 +31,29 @@ async function checkCopy(jars: string, directory: string, { brokers, cluster }: 
   const { command, configure } = await prepareWorker(jars, directory, brokers)
   const [source, sink] = [join(directory, 'source'), join(directory, 'sink')]
   const lines = Array.from({ length: 2 * LINE_COUNT }, (_, number) => `line ${number}`)
-  const copied = async () => (await readFile(sink, 'utf8')).split('\n').slice(0, -1)
+  const readCopiedLines = async () => (await readFile(sink, 'utf8')).split('\n').slice(0, -1)
   const textOf = (part: readonly string[]) => part.map((line) => `${line}\n`).join('')
 
   await writeFile(source, textOf(lines.slice(0, LINE_COUNT)))
   {
     await using connect = new BackgroundProgram(command)
-    await connect.until('it accepted the connectors', async () => {
+    await connect.waitUntil('it accepted the connectors', async () => {
       const configs = {
-        'file-source': { 'connector.class': `${CONNECTORS}.FileStreamSourceConnector`, file: source, topic: TOPIC },
-        'file-sink': { 'connector.class': `${CONNECTORS}.FileStreamSinkConnector`, file: sink, topics: TOPIC },
+        'file-source': {
+          'connector.class': `${FILE_CONNECTOR_PACKAGE}.FileStreamSourceConnector`,
+          file: source,
+          topic: TOPIC,
+        },
+        'file-sink': {
+          'connector.class': `${FILE_CONNECTOR_PACKAGE}.FileStreamSinkConnector`,
+          file: sink,
+          topics: TOPIC,
+        },
       }
       for (const [name, config] of Object.entries(configs)) await configure(name, config)
       return true
     })
-    await connect.until('all lines were copied', async () => (await copied()).length >= LINE_COUNT)
+    await connect.waitUntil('all lines were copied', async () => (await readCopiedLines()).length >= LINE_COUNT)
   }
   await using client = createClient({ bootstrap: brokers })
   const [description] = await client.admin.describeTopics([TOPIC])
@@ -53,9 +61,9 @@ async function checkCopy(jars: string, directory: string, { brokers, cluster }: 
   await appendFile(source, textOf(lines.slice(LINE_COUNT)))
   {
     await using connect = new BackgroundProgram(command)
-    await connect.until('the new lines were copied', async () => (await copied()).length >= lines.length)
+    await connect.waitUntil('the new lines were copied', async () => (await readCopiedLines()).length >= lines.length)
   }
-  sameElements(await copied(), lines, 'the copied lines')
+  assertSameElements(await readCopiedLines(), lines, 'the copied lines')
   for (const topic of Object.values(STORAGE_TOPICS)) {
     const policy = (await client.admin.describeTopicConfig(topic)).find(({ key }) => key === 'cleanup.policy')
     if (policy?.value !== 'compact') throw new Error(`${topic} has the cleanup.policy ${policy?.value}`)

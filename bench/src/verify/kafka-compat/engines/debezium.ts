@@ -11,12 +11,12 @@ import { type StratalogServer, startStratalog } from '../servers.ts'
 import { BackgroundProgram } from './background-program.ts'
 import { type ConnectWorker, prepareWorker } from './connect-worker.ts'
 import { installDebezium } from './java-programs.ts'
-import { type MysqlServer, missingMysql, startMysql } from './mysql-server.ts'
+import { type MysqlServer, startMysql, whyMysqlUnavailable } from './mysql-server.ts'
 import { readAll } from './numbered-records.ts'
-import { sameElements } from './same-elements.ts'
+import { assertSameElements } from './same-elements.ts'
 import { assertSettings, settingsOf } from './topic-settings.ts'
 
-const CHECK = 'Debezium captures a MySQL table, and recovers its schema history after a restart'
+const CHECK_NAME = 'Debezium captures a MySQL table, and recovers its schema history after a restart'
 const CONNECTOR = 'shop'
 const TABLE_TOPIC = 'shop.shop.products'
 const HISTORY_TOPIC = 'schema-history.shop'
@@ -37,8 +37,8 @@ interface Setup {
 }
 
 export async function checkDebezium(report: Report): Promise<void> {
-  const missing = await missingMysql()
-  if (missing !== null) return report.skipped(CHECK, missing)
+  const skipReason = await whyMysqlUnavailable()
+  if (skipReason !== null) return report.skipped(CHECK_NAME, skipReason)
   const jars = await installDebezium()
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-debezium-'))
   try {
@@ -46,7 +46,7 @@ export async function checkDebezium(report: Report): Promise<void> {
     await using stratalog = await startStratalog(3)
     await using client = createClient({ bootstrap: stratalog.brokers })
     const worker = await prepareWorker(jars, directory, stratalog.brokers)
-    await report.check(CHECK, () => checkCapture({ worker, mysql, stratalog, client }))
+    await report.check(CHECK_NAME, () => checkCapture({ worker, mysql, stratalog, client }))
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
@@ -59,7 +59,7 @@ async function checkCapture(setup: Setup): Promise<void> {
     INSERT INTO shop.products VALUES ${rows.join(',')}`)
   {
     await using connect = new BackgroundProgram(worker.command)
-    await connect.until('it accepted the connector', async () => {
+    await connect.waitUntil('it accepted the connector', async () => {
       await worker.configure(CONNECTOR, connectorConfig(setup))
       return true
     })
@@ -86,11 +86,11 @@ async function checkCapture(setup: Setup): Promise<void> {
 async function untilCaptured(setup: Setup, connect: BackgroundProgram, what: string): Promise<void> {
   const { worker, mysql, stratalog } = setup
   const expected = await mysql.query('SELECT * FROM shop.products')
-  await connect.until(`it captured ${what}`, async () => {
+  await connect.waitUntil(`it captured ${what}`, async () => {
     await worker.assertRunning(CONNECTOR)
     const rows = new Map((await eventsOf(stratalog.brokers)).map(({ key, change }) => [key, change?.after]))
     const found = [...rows.values()].flatMap((row) => (row ? [Object.values(row).join('\t')] : []))
-    sameElements(found, expected, 'the captured rows')
+    assertSameElements(found, expected, 'the captured rows')
     return true
   })
 }

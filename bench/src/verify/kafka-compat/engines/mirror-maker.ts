@@ -19,7 +19,7 @@ import {
 } from './mirror-program.ts'
 import { checkSettingsKept } from './mirror-settings.ts'
 import { FIRST_TIMESTAMP_MS, STEP_MS } from './numbered-records.ts'
-import { sameElements } from './same-elements.ts'
+import { assertSameElements } from './same-elements.ts'
 
 /** The names that the example in the docs uses. */
 const TOPIC = 'orders'
@@ -93,7 +93,7 @@ async function writeOrders(brokers: string): Promise<string[]> {
 async function checkMirrorIn(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { stratalog } = setup
   await mirror(setup, stratalog, (text) => text)
-  sameElements(await readFromStratalog(stratalog, TOPIC), records, 'the copied records')
+  assertSameElements(await readFromStratalog(stratalog, TOPIC), records, 'the copied records')
   await using client = createClient({ bootstrap: stratalog })
   const retention = (await client.admin.describeTopicConfig(TOPIC)).find(({ key }) => key === 'retention.ms')
   if (retention?.value !== RETENTION_MS) throw new Error(`the copy has a retention.ms of ${retention?.value}`)
@@ -108,39 +108,42 @@ async function checkMirrorBack(setup: MirrorSetup, records: readonly string[]): 
   await admin.disconnect()
   // The Kafka cluster has one node, so its topics need a replication factor of 1.
   const names = ['config.storage', 'offset.storage', 'status.storage', 'checkpoints.topic', 'offset-syncs.topic']
-  const copies = names.map((name) => `${name}.replication.factor = 1\n`).join('')
+  const replicationFactorLines = names.map((name) => `${name}.replication.factor = 1\n`).join('')
   await mirror(
     setup,
     kafka,
     (text) =>
-      text.replace('kafka->stratalog.enabled', 'stratalog->kafka.enabled').replace('factor = 3', 'factor = 1') + copies,
+      text.replace('kafka->stratalog.enabled', 'stratalog->kafka.enabled').replace('factor = 3', 'factor = 1') +
+      replicationFactorLines,
   )
-  sameElements(await readFromKafka(kafka, TOPIC, records.length), records, 'the records that were copied back')
+  assertSameElements(await readFromKafka(kafka, TOPIC, records.length), records, 'the records that were copied back')
 }
 
 /**
  * Runs MirrorMaker 2 until the target has the topic and the offsets of both groups. The group without lag must be at
  * the end offset. The lagging group must be at an offset that skips no record.
  *
- * @param change edits the configuration from the migration guide
+ * @param editConfig edits the configuration from the migration guide
  */
-async function mirror(setup: MirrorSetup, target: string, change: (text: string) => string): Promise<void> {
+async function mirror(setup: MirrorSetup, target: string, editConfig: (text: string) => string): Promise<void> {
   const admin = clientOf(target).admin()
   await admin.connect()
   try {
-    await using program = await startMirrorMaker(setup, change)
-    const haveAll = (partitions: readonly { readonly offset: string }[], isRight: (offset: number) => boolean) =>
-      partitions.length === PARTITION_COUNT && partitions.every(({ offset }) => isRight(Number(offset)))
+    await using program = await startMirrorMaker(setup, editConfig)
+    const allPartitionsMatch = (
+      partitions: readonly { readonly offset: string }[],
+      isExpected: (offset: number) => boolean,
+    ) => partitions.length === PARTITION_COUNT && partitions.every(({ offset }) => isExpected(Number(offset)))
     const offsetsOf = async (groupId: string) =>
       (await admin.fetchOffsets({ groupId, topics: [TOPIC] })).flatMap(({ partitions }) => partitions)
-    await program.until('the topic was copied', async () =>
-      haveAll(await admin.fetchTopicOffsets(TOPIC), (offset) => offset === RECORD_COUNT),
+    await program.waitUntil('the topic was copied', async () =>
+      allPartitionsMatch(await admin.fetchTopicOffsets(TOPIC), (offset) => offset === RECORD_COUNT),
     )
-    await program.until('a group without lag had its offsets', async () =>
-      haveAll(await offsetsOf(FAST_GROUP), (offset) => offset === RECORD_COUNT),
+    await program.waitUntil('a group without lag had its offsets', async () =>
+      allPartitionsMatch(await offsetsOf(FAST_GROUP), (offset) => offset === RECORD_COUNT),
     )
-    await program.until('a group with a lag had offsets that skip nothing', async () =>
-      haveAll(await offsetsOf(SLOW_GROUP), (offset) => offset >= 0 && offset <= SLOW_OFFSET),
+    await program.waitUntil('a group with a lag had offsets that skip nothing', async () =>
+      allPartitionsMatch(await offsetsOf(SLOW_GROUP), (offset) => offset >= 0 && offset <= SLOW_OFFSET),
     )
   } finally {
     await admin.disconnect()

@@ -5,7 +5,7 @@ import { type EachMessagePayload, Kafka, logLevel } from 'kafkajs'
 import { BackgroundProgram } from './background-program.ts'
 import { javaCommand } from './java-programs.ts'
 import { readAll } from './numbered-records.ts'
-import { pageExample } from './page-example.ts'
+import { readDocExample } from './page-example.ts'
 
 export interface MirrorSetup {
   readonly directory: string
@@ -16,15 +16,15 @@ export interface MirrorSetup {
   readonly stratalog: string
 }
 
-/** @param change edits the configuration from the migration guide */
+/** @param editConfig edits the configuration from the migration guide */
 export async function startMirrorMaker(
   { directory, jars, kafka, stratalog }: MirrorSetup,
-  change: (text: string) => string,
+  editConfig: (text: string) => string,
 ): Promise<BackgroundProgram> {
-  const text = (await pageExample('kafka-migration.md', 'properties', '# mirror.properties'))
+  const text = (await readDocExample('kafka-migration.md', 'properties', '# mirror.properties'))
     .replace('kafka.example:9092', kafka)
     .replace('127.0.0.1:9400', stratalog)
-  await writeFile(join(directory, 'mirror.properties'), change(text))
+  await writeFile(join(directory, 'mirror.properties'), editConfig(text))
   const command = javaCommand(jars, 'org.apache.kafka.connect.mirror.MirrorMaker', 'mirror.properties')
   return new BackgroundProgram(command, { cwd: directory })
 }

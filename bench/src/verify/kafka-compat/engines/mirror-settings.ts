@@ -3,10 +3,10 @@
  * topics with many overridden settings.
  */
 import type { Admin } from 'kafkajs'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { clientOf, lineOf, type MirrorSetup, readFromStratalog, startMirrorMaker } from './mirror-program.ts'
 import { FIRST_TIMESTAMP_MS } from './numbered-records.ts'
-import { sameElements } from './same-elements.ts'
+import { assertSameElements } from './same-elements.ts'
 import { assertSettings, settingsOf, TOPIC_RESOURCE, type TopicSettings } from './topic-settings.ts'
 
 interface SourceTopic {
@@ -17,10 +17,10 @@ interface SourceTopic {
 
 /** Records per topic. */
 const RECORD_COUNT = 60
-const FOREVER = { 'retention.ms': '9223372036854775807' }
+const INFINITE_RETENTION = { 'retention.ms': '9223372036854775807' }
 
 const MIRRORED: readonly SourceTopic[] = [
-  { name: 'history', partitionCount: 1, settings: { ...FOREVER, 'retention.bytes': '-1' } },
+  { name: 'history', partitionCount: 1, settings: { ...INFINITE_RETENTION, 'retention.bytes': '-1' } },
   {
     name: 'compressed',
     partitionCount: 4,
@@ -34,19 +34,27 @@ const MIRRORED: readonly SourceTopic[] = [
   {
     name: 'timestamp-limits',
     partitionCount: 2,
-    settings: { ...FOREVER, 'message.timestamp.before.max.ms': '60000', 'message.timestamp.after.max.ms': '60000' },
+    settings: {
+      ...INFINITE_RETENTION,
+      'message.timestamp.before.max.ms': '60000',
+      'message.timestamp.after.max.ms': '60000',
+    },
   },
-  { name: 'append-time', partitionCount: 1, settings: { ...FOREVER, 'message.timestamp.type': 'LogAppendTime' } },
+  {
+    name: 'append-time',
+    partitionCount: 1,
+    settings: { ...INFINITE_RETENTION, 'message.timestamp.type': 'LogAppendTime' },
+  },
   {
     name: 'durability',
     partitionCount: 3,
-    settings: { ...FOREVER, 'min.insync.replicas': '3', 'unclean.leader.election.enable': 'true' },
+    settings: { ...INFINITE_RETENTION, 'min.insync.replicas': '3', 'unclean.leader.election.enable': 'true' },
   },
   {
     name: 'tuned',
     partitionCount: 5,
     settings: {
-      ...FOREVER,
+      ...INFINITE_RETENTION,
       preallocate: 'true',
       'file.delete.delay.ms': '1000',
       'flush.messages': '1',
@@ -56,7 +64,7 @@ const MIRRORED: readonly SourceTopic[] = [
   },
 ]
 
-/** MirrorMaker 2 treats this name as internal and never copies it, so the guide has the operator create it. */
+/** MirrorMaker 2 treats this topic as internal and never copies it. The guide tells the operator to create it. */
 const CANARY: SourceTopic = {
   name: '__strimzi_canary',
   partitionCount: 3,
@@ -73,16 +81,16 @@ export async function checkSettingsKept(setup: MirrorSetup): Promise<void> {
     await createCanary(setup, target)
     {
       await using program = await startMirrorMaker(setup, withTopics)
-      await program.until('the records were copied', async () => {
+      await program.waitUntil('the records were copied', async () => {
         for (const { name } of MIRRORED)
-          sameElements(await readFromStratalog(setup.stratalog, name), records.get(name) ?? [], name)
+          assertSameElements(await readFromStratalog(setup.stratalog, name), records.get(name) ?? [], name)
         return true
       })
     }
     await using program = await startMirrorMaker(setup, (text) =>
       withTopics(text).replace(', message.timestamp.before.max.ms, message.timestamp.type', ''),
     )
-    await program.until('the remaining settings were copied', async () => {
+    await program.waitUntil('the remaining settings were copied', async () => {
       for (const topic of [...MIRRORED, CANARY]) await assertSameTopic(setup, target, topic)
       return true
     })
@@ -98,7 +106,7 @@ export async function checkSettingsKept(setup: MirrorSetup): Promise<void> {
 async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<string, readonly string[]>> {
   const all = [...MIRRORED, CANARY]
   const topics = all.map(({ name, partitionCount }) => {
-    return { topic: name, numPartitions: partitionCount, configEntries: entriesOf(FOREVER) }
+    return { topic: name, numPartitions: partitionCount, configEntries: entriesOf(INFINITE_RETENTION) }
   })
   await admin.createTopics({ topics })
   const records = new Map<string, readonly string[]>()
@@ -114,7 +122,7 @@ async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<st
       }))
       // Wait until all partitions are ready. Otherwise the producer's retry would duplicate the other partitions'
       // records.
-      await retried(() => admin.fetchTopicOffsets(name))
+      await withRetries(() => admin.fetchTopicOffsets(name))
       await producer.send({ topic: name, messages })
       records.set(name, messages.map(lineOf))
     }
@@ -128,7 +136,7 @@ async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<st
   }))
   await admin.alterConfigs({ validateOnly: false, resources })
   for (const { name, settings } of all)
-    await retried(async () => assertSettings(name, await settingsOf(brokers, name), settings))
+    await withRetries(async () => assertSettings(name, await settingsOf(brokers, name), settings))
   return records
 }
 

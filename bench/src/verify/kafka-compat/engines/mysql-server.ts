@@ -15,7 +15,7 @@ export interface MysqlServer extends AsyncDisposable {
 const LOW_MEMORY_FLAGS = ['--innodb-buffer-pool-size=32M', '--innodb-redo-log-capacity=8M', '--performance-schema=OFF']
 
 /** Returns the reason why {@link startMysql} cannot work on this machine, or null if it can. */
-export async function missingMysql(): Promise<string | null> {
+export async function whyMysqlUnavailable(): Promise<string | null> {
   try {
     const versions = await Promise.all(['mysqld', 'mysql'].map((program) => outputOf([program, '--version'])))
     return versions.some((version) => version.includes('MariaDB'))
@@ -40,7 +40,7 @@ export async function startMysql(directory: string): Promise<MysqlServer> {
   }
   const stop = (): Promise<void> => server[Symbol.asyncDispose]()
   try {
-    await server.until('it accepted connections', async () => (await query('SELECT 1')).length === 1)
+    await server.waitUntil('it accepted connections', async () => (await query('SELECT 1')).length === 1)
   } catch (error) {
     await stop()
     throw error

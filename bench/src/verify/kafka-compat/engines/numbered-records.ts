@@ -1,4 +1,4 @@
-/** Records with a sequence number as their value, used to detect records that an engine has lost or repeated. */
+/** Records with a sequence number as their value, used to detect loss or duplication by a processing engine. */
 import type { Client } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'

@@ -13,10 +13,10 @@ import { outputOf } from '../run-process.ts'
 import { type StratalogServer, startStratalog } from '../servers.ts'
 import { BackgroundProgram } from './background-program.ts'
 import { FIRST_TIMESTAMP_MS, readAll, STEP_MS, type StoredRecord, writeNumbered } from './numbered-records.ts'
-import { pageExample } from './page-example.ts'
-import { sameElements } from './same-elements.ts'
+import { readDocExample } from './page-example.ts'
+import { assertSameElements } from './same-elements.ts'
 
-/** The version of the examples in docs/replay.md. */
+/** The Spark version that the examples in docs/replay.md use. */
 const SPARK = 'pyspark==4.3.0'
 const BATCH_RUNNER = fileURLToPath(new URL('../../../../programs/engines/spark_together.py', import.meta.url))
 const TOPIC = 'flights'
@@ -27,7 +27,7 @@ const SPLIT_COUNT = 8
 /** The record numbers to replay by time, with an exclusive end. */
 const TIME_RANGE = [1000, 4000] as const
 /** The offset range to replay in each partition. */
-const OFFSETS = [100, 900] as const
+const OFFSET_RANGE = [100, 900] as const
 
 interface Spark {
   /** Directory of the programs from the docs, and of their output. */
@@ -40,19 +40,19 @@ export async function checkSpark(report: Report): Promise<void> {
   try {
     const spark = { directory, env: await sparkEnvironment(directory) }
     for (const name of ['spark_replay.py', 'spark_follow.py']) {
-      await writeFile(join(directory, name), await pageExample('replay.md', 'python', `# ${name}`))
+      await writeFile(join(directory, name), await readDocExample('replay.md', 'python', `# ${name}`))
     }
     await using server = await startStratalog(3)
     await using client = createClient({ bootstrap: server.brokers })
     await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT, replicationFactor: 3 })
-    await follow(spark, server, client)
+    await runStreamingQuery(spark, server, client)
     const records = await readAll(server.brokers, TOPIC)
     const numbers = Array.from({ length: RECORD_COUNT }, (_, number) => String(number))
     const values = records.map(({ value }) => value)
-    sameElements(values, numbers, 'the records of the topic')
+    assertSameElements(values, numbers, 'the records of the topic')
     const rows = await replay(spark, server.brokers)
     await report.check('a streaming query of Spark loses and repeats nothing when a broker is killed', async () =>
-      sameElements(rows.get('live') ?? [], records.map(lineOf), 'the files of the query'),
+      assertSameElements(rows.get('live') ?? [], records.map(lineOf), 'the files of the query'),
     )
     await report.check('Spark reads a topic in parallel, by time and by offsets, into Parquet', () =>
       checkReplays(directory, rows, records),
@@ -84,31 +84,34 @@ async function sparkEnvironment(directory: string): Promise<Record<string, strin
   }
 }
 
-/** Runs a query that continues while the leader of a partition is killed. */
-async function follow(spark: Spark, { brokers, cluster }: StratalogServer, client: Client): Promise<void> {
+/** Runs a streaming query that continues while the leader of a partition is killed. */
+async function runStreamingQuery(spark: Spark, { brokers, cluster }: StratalogServer, client: Client): Promise<void> {
   await writeNumbered(client, TOPIC, 0, RECORD_COUNT / 2)
   const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`, 'startingOffsets=earliest']
   const command = ['python3', 'spark_follow.py', 'live', ...source]
   await using query = new BackgroundProgram(command, { cwd: spark.directory, env: spark.env })
   const positions = Array.from({ length: PARTITION_COUNT }, (_, partition) => ({ topic: TOPIC, partition }))
-  const hasWrittenAll = () =>
-    query.until('it has written all records', async () => {
+  const waitUntilAllWritten = () =>
+    query.waitUntil('it has written all records', async () => {
       const finished = await finishedOffsets(join(spark.directory, 'live.checkpoint'))
       const ends = await client.admin.listOffsets(positions.map((each) => ({ ...each, position: 'latest' })))
       return ends.every(({ partition, visibleEnd }) => finished[partition] === visibleEnd)
     })
-  await hasWrittenAll()
+  await waitUntilAllWritten()
   const [description] = await client.admin.describeTopics([TOPIC])
   await cluster.broker(description?.partitions[0]?.leaderId ?? Number.NaN).kill()
   await writeNumbered(client, TOPIC, RECORD_COUNT / 2, RECORD_COUNT)
-  await hasWrittenAll()
+  await waitUntilAllWritten()
 }
 
 /** The options of each replay, by output directory. */
 const REPLAYS: Readonly<Record<string, readonly string[]>> = {
   all: [`minPartitions=${SPLIT_COUNT}`],
   'by-time': [`startingTimestamp=${timeOf(TIME_RANGE[0])}`, `endingTimestamp=${timeOf(TIME_RANGE[1])}`],
-  'by-offset': [`startingOffsets=${offsets(OFFSETS[0])}`, `endingOffsets=${offsets(OFFSETS[1])}`],
+  'by-offset': [
+    `startingOffsets=${formatOffsetsOption(OFFSET_RANGE[0])}`,
+    `endingOffsets=${formatOffsetsOption(OFFSET_RANGE[1])}`,
+  ],
 }
 
 /**
@@ -135,17 +138,19 @@ async function checkReplays(
     'by-time': records.filter(
       ({ timestamp }) => timestamp >= timeOf(TIME_RANGE[0]) && timestamp < timeOf(TIME_RANGE[1]),
     ),
-    'by-offset': records.filter(({ offset }) => offset >= OFFSETS[0] && offset < OFFSETS[1]),
+    'by-offset': records.filter(({ offset }) => offset >= OFFSET_RANGE[0] && offset < OFFSET_RANGE[1]),
   }
-  for (const [name, part] of Object.entries(expected)) sameElements(rows.get(name) ?? [], part.map(lineOf), name)
+  for (const [name, part] of Object.entries(expected)) assertSameElements(rows.get(name) ?? [], part.map(lineOf), name)
   const files = (await readdir(join(directory, 'all'))).filter((name) => name.endsWith('.parquet'))
   if (files.length < SPLIT_COUNT) throw new Error(`the topic was read in ${files.length} parts, not ${SPLIT_COUNT}`)
 }
 
 /** Returns the offset up to which the query's completed micro-batches have read each partition. */
 async function finishedOffsets(checkpoint: string): Promise<Record<string, number>> {
-  const steps = (await readdir(join(checkpoint, 'commits'))).filter((name) => /^\d+$/.test(name)).map(Number)
-  const lines = (await readFile(join(checkpoint, 'offsets', String(Math.max(...steps))), 'utf8')).trim().split('\n')
+  const microBatchIds = (await readdir(join(checkpoint, 'commits'))).filter((name) => /^\d+$/.test(name)).map(Number)
+  const lines = (await readFile(join(checkpoint, 'offsets', String(Math.max(...microBatchIds))), 'utf8'))
+    .trim()
+    .split('\n')
   return (JSON.parse(lines.at(-1) ?? '') as Record<string, Record<string, number>>)[TOPIC] ?? {}
 }
 
@@ -154,7 +159,7 @@ function timeOf(number: number): number {
 }
 
 /** Formats the same offset for every partition, as Spark's options expect it. */
-function offsets(offset: number): string {
+function formatOffsetsOption(offset: number): string {
   const partitions = Array.from({ length: PARTITION_COUNT }, (_, partition) => [partition, offset])
   return JSON.stringify({ [TOPIC]: Object.fromEntries(partitions) })
 }

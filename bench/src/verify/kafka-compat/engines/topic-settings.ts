@@ -5,6 +5,7 @@ import { RawConnection } from '../requests/raw-connection.ts'
 export type TopicSettings = Readonly<Record<string, string>>
 
 export const TOPIC_RESOURCE = 2
+/** The `configSource` value of DescribeConfigs for a setting that the topic overrides. */
 const TOPIC_SOURCE = 1
 
 /** Returns the settings that the topic overrides, according to the first of `brokers`. */

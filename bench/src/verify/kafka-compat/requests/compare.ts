@@ -15,8 +15,8 @@ import { shareCases } from './share-cases.ts'
 import { topicCases } from './topic-cases.ts'
 import { transactionCases } from './transaction-cases.ts'
 
-/** The page that has a row for each deliberate difference. */
-const PAGE = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
+/** The documentation page that lists each deliberate difference from Kafka. */
+const KAFKA_DOC_PATH = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
 
 const FAILURE_PREFIX = 'failed: '
 
@@ -38,7 +38,7 @@ export async function compareRequests(
   report: Report,
   isChosen: (name: string) => boolean,
 ): Promise<void> {
-  const page = await readFile(PAGE, 'utf8')
+  const page = await readFile(KAFKA_DOC_PATH, 'utf8')
   for (const [family, cases] of Object.entries(CASES)) {
     for (const each of cases) {
       const name = `${family}: ${each.name}`

@@ -1,9 +1,9 @@
-/** Connection setup: versions, unknown requests and sizes. */
+/** Comparison cases for connection setup: API versions, unknown requests and invalid frame sizes. */
 import { ApiVersions, Fetch, Heartbeat, Metadata } from '@stratalog/kafka'
 import { RawConnection } from './raw-connection.ts'
 import { type RequestCase, requestCase } from './request-case.ts'
 
-const ANOTHER = { clusterId: 'another', nodeId: 77 }
+const WRONG_CLUSTER_AND_NODE = { clusterId: 'another', nodeId: 77 }
 const SOFTWARE = { clientSoftwareName: 'raw', clientSoftwareVersion: '1' }
 
 function int32(value: number): Buffer {
@@ -19,7 +19,7 @@ function frameOf(head: string): Buffer {
 }
 
 /** A case that sends these bytes on a new connection and observes the result. */
-function afterBytes(name: string, bytes: Buffer): RequestCase {
+function rawBytesCase(name: string, bytes: Buffer): RequestCase {
   return requestCase(name, async ({ address }) => {
     using connection = await RawConnection.open(address)
     connection.sendBytes(bytes)
@@ -47,18 +47,23 @@ export const connectCases: readonly RequestCase[] = [
   }),
   requestCase('ApiVersions: the cluster or the node is another one', async ({ connection }) => {
     const send = async (extra: object) => (await connection.call(ApiVersions, 5, { ...SOFTWARE, ...extra })).errorCode
-    return [await send({}), await send({ clusterId: 'another' }), await send({ nodeId: 77 }), await send(ANOTHER)]
+    return [
+      await send({}),
+      await send({ clusterId: 'another' }),
+      await send({ nodeId: 77 }),
+      await send(WRONG_CLUSTER_AND_NODE),
+    ]
   }),
   requestCase('ApiVersions: version 0 has no features, version 3 has none of level 0', async ({ connection }) => {
     const { supportedFeatures } = await connection.call(ApiVersions, 3, SOFTWARE)
     return supportedFeatures.every(({ minVersion }) => minVersion >= 1)
   }),
-  afterBytes('an API that does not exist', frameOf('03e70000')),
-  afterBytes('a version of Fetch that does not exist', frameOf('00010063')),
-  afterBytes('Produce of version 2, which ApiVersions lists', frameOf('00000002')),
-  afterBytes('a negative size', int32(-1)),
-  afterBytes('a size of 2 GB', int32(2 ** 31 - 1)),
-  afterBytes(
+  rawBytesCase('an API that does not exist', frameOf('03e70000')),
+  rawBytesCase('a version of Fetch that does not exist', frameOf('00010063')),
+  rawBytesCase('Produce of version 2, which ApiVersions lists', frameOf('00000002')),
+  rawBytesCase('a negative size', int32(-1)),
+  rawBytesCase('a size of 2 GB', int32(2 ** 31 - 1)),
+  rawBytesCase(
     'a truncated request',
     Buffer.concat([int32(12), Buffer.from('000300010000000100ff00', 'hex'), Buffer.of(1)]),
   ),

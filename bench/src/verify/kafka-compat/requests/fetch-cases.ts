@@ -15,9 +15,9 @@ import { batchOf, createTopic, produce } from './topics.ts'
 const TOPIC = 'read'
 const BATCH_COUNT = 3
 const RECORDS_PER_BATCH = 4
-const END = BATCH_COUNT * RECORDS_PER_BATCH
+const END_OFFSET = BATCH_COUNT * RECORDS_PER_BATCH
 const PARTITION_BYTES = 2 ** 20
-const UNKNOWN_ID = 'ab'.repeat(16)
+const UNKNOWN_TOPIC_ID = 'ab'.repeat(16)
 
 type Partition = Draft<FetchRequest['topics'][number]['partitions'][number]>
 
@@ -30,7 +30,7 @@ interface FetchSpec extends Partition {
 }
 
 /** Fetches from partition 0. Returns the base offsets of the batches, and the partition's end offsets. */
-async function fetched(
+async function fetchSummary(
   { connection }: RequestTarget,
   { version = 11, request = {}, topic = TOPIC, ...partition }: FetchSpec,
 ) {
@@ -47,7 +47,7 @@ async function fetched(
   return { errorCode, partitionError: found.errorCode, batches, ...ends, ...aborted }
 }
 
-async function listed(
+async function listOffset(
   { connection }: RequestTarget,
   timestamp: number,
   version = 7,
@@ -74,38 +74,38 @@ const fetches: readonly RequestCase[] = [
   requestCase('Fetch in its versions', async (target) => {
     await createTopic(target, TOPIC)
     for (let batch = 0; batch < BATCH_COUNT; batch++) await produce(target, TOPIC, batchOf(RECORDS_PER_BATCH))
-    return mapSequentially([4, 5, 7, 11, 12], (version) => fetched(target, { version, fetchOffset: 0 }))
+    return mapSequentially([4, 5, 7, 11, 12], (version) => fetchSummary(target, { version, fetchOffset: 0 }))
   }),
-  requestCase('an offset inside a batch gets the whole batch', (target) => fetched(target, { fetchOffset: 6 })),
+  requestCase('an offset inside a batch gets the whole batch', (target) => fetchSummary(target, { fetchOffset: 6 })),
   requestCase('the first batch is returned even if it exceeds the limit', async (target) => [
-    await fetched(target, { fetchOffset: 0, partitionMaxBytes: 1 }),
-    await fetched(target, { fetchOffset: 0, request: { maxBytes: 1 } }),
+    await fetchSummary(target, { fetchOffset: 0, partitionMaxBytes: 1 }),
+    await fetchSummary(target, { fetchOffset: 0, request: { maxBytes: 1 } }),
   ]),
   requestCase('at the end, beyond it and below the beginning', (target) =>
-    mapSequentially([END, END + 1, -1, -5], (fetchOffset) => fetched(target, { fetchOffset })),
+    mapSequentially([END_OFFSET, END_OFFSET + 1, -1, -5], (fetchOffset) => fetchSummary(target, { fetchOffset })),
   ),
   requestCase('committed records only', (target) =>
-    fetched(target, { fetchOffset: 0, request: { isolationLevel: 1 } }),
+    fetchSummary(target, { fetchOffset: 0, request: { isolationLevel: 1 } }),
   ),
   requestCase('an epoch that is higher than the leader knows', (target) =>
-    fetched(target, { fetchOffset: 0, currentLeaderEpoch: 1000 }),
+    fetchSummary(target, { fetchOffset: 0, currentLeaderEpoch: 1000 }),
   ),
   requestCase('a topic or partition that does not exist, by name and by id', async (target) => {
     const partitions = [{ partition: 0, partitionMaxBytes: PARTITION_BYTES }]
-    const byId = { topics: [{ topicId: UNKNOWN_ID, partitions }] }
+    const byId = { topics: [{ topicId: UNKNOWN_TOPIC_ID, partitions }] }
     return [
-      await fetched(target, { topic: 'no-such-topic' }),
-      await fetched(target, { partition: 7 }),
-      await fetched(target, { version: 13, request: byId }),
+      await fetchSummary(target, { topic: 'no-such-topic' }),
+      await fetchSummary(target, { partition: 7 }),
+      await fetchSummary(target, { version: 13, request: byId }),
     ]
   }),
   requestCase('sessions: an epoch without a session, a session that does not exist', async (target) => [
-    await fetched(target, { request: { sessionId: 0, sessionEpoch: 5 } }),
-    await fetched(target, { request: { sessionId: 12_345, sessionEpoch: 1 } }),
+    await fetchSummary(target, { request: { sessionId: 0, sessionEpoch: 5 } }),
+    await fetchSummary(target, { request: { sessionId: 12_345, sessionEpoch: 1 } }),
   ]),
   requestCase('a fetch at the end waits for max_wait_ms', async (target) => {
     const startedMs = performance.now()
-    await fetched(target, { fetchOffset: END, request: { maxWaitMs: 700 } })
+    await fetchSummary(target, { fetchOffset: END_OFFSET, request: { maxWaitMs: 700 } })
     return performance.now() - startedMs >= 690
   }),
 ]
@@ -119,14 +119,14 @@ const validations: readonly RequestCase[] = [
         { request: { minBytes: -1, maxWaitMs: -1 } },
         { request: { minBytes: 2 ** 31 - 1 } },
       ],
-      (spec) => fetched(target, { fetchOffset: 0, ...spec }),
+      (spec) => fetchSummary(target, { fetchOffset: 0, ...spec }),
     ),
   ),
   requestCase(
     'Fetch with a negative byte limit',
     (target) =>
       mapSequentially<FetchSpec, unknown>([{ partitionMaxBytes: -1 }, { request: { maxBytes: -1 } }], (spec) =>
-        fetched(target, spec),
+        fetchSummary(target, spec),
       ),
     'a negative limit counts as 0',
   ),
@@ -137,13 +137,13 @@ const validations: readonly RequestCase[] = [
   requestCase('Fetch with a negative partition, an empty or invalid topic name, or the zero id', (target) =>
     mapSequentially<FetchSpec, unknown>(
       [{ partition: -1 }, { topic: '' }, { topic: 'a b' }, { version: 13, topic: '' }],
-      (spec) => fetched(target, spec),
+      (spec) => fetchSummary(target, spec),
     ),
   ),
   requestCase('Fetch with negative epochs and with a last fetched epoch from the future', (target) =>
     mapSequentially<FetchSpec, unknown>(
       [{ currentLeaderEpoch: -2 }, { lastFetchedEpoch: -2 }, { lastFetchedEpoch: 1000 }],
-      (spec) => fetched(target, { version: 12, fetchOffset: 0, ...spec }),
+      (spec) => fetchSummary(target, { version: 12, fetchOffset: 0, ...spec }),
     ),
   ),
   requestCase('Fetch with a rack, a log start offset, a cluster id or the debugging replica id', (target) =>
@@ -154,10 +154,12 @@ const validations: readonly RequestCase[] = [
         { request: { clusterId: 'other' } },
         { request: { replicaId: -2 } },
       ],
-      (spec) => fetched(target, { version: 12, fetchOffset: 0, ...spec }),
+      (spec) => fetchSummary(target, { version: 12, fetchOffset: 0, ...spec }),
     ),
   ),
-  requestCase('Fetch with an unknown isolation level', (target) => fetched(target, { request: { isolationLevel: 2 } })),
+  requestCase('Fetch with an unknown isolation level', (target) =>
+    fetchSummary(target, { request: { isolationLevel: 2 } }),
+  ),
   requestCase('Fetch that lists a partition twice', async ({ connection }) => {
     const partitions = [0, 8].map((fetchOffset) => ({ partition: 0, fetchOffset, partitionMaxBytes: PARTITION_BYTES }))
     const { responses } = await connection.call(Fetch, 12, { topics: [{ topic: TOPIC, partitions }] })
@@ -205,22 +207,22 @@ const epochs: readonly RequestCase[] = [
 const offsets: readonly RequestCase[] = [
   requestCase('ListOffsets: ends, beginnings and times', async (target) => {
     const times = [-1, -2, -3, 0, 1_700_000_000_002, 1_700_000_000_003, 1_700_000_000_004, 1_800_000_000_000]
-    return mapSequentially(times, (timestamp) => listed(target, timestamp))
+    return mapSequentially(times, (timestamp) => listOffset(target, timestamp))
   }),
   requestCase('ListOffsets: local and tiered ends', async (target) => [
-    await listed(target, -4, 8),
-    await listed(target, -5, 9),
-    await listed(target, -6, 11),
+    await listOffset(target, -4, 8),
+    await listOffset(target, -5, 9),
+    await listOffset(target, -6, 11),
   ]),
   requestCase('ListOffsets: undefined negative timestamps', (target) =>
-    mapSequentially([-7, -100], (timestamp) => listed(target, timestamp, 11)),
+    mapSequentially([-7, -100], (timestamp) => listOffset(target, timestamp, 11)),
   ),
-  requestCase('ListOffsets: committed records only', (target) => listed(target, -1, 7, 1)),
+  requestCase('ListOffsets: committed records only', (target) => listOffset(target, -1, 7, 1)),
   requestCase('ListOffsets: an empty topic, and one that does not exist', async (target) => {
     await createTopic(target, 'empty')
     return [
-      await mapSequentially([-1, -2, -3, 5], (timestamp) => listed(target, timestamp, 7, 0, 'empty')),
-      await listed(target, -1, 7, 0, 'no-such-topic'),
+      await mapSequentially([-1, -2, -3, 5], (timestamp) => listOffset(target, timestamp, 7, 0, 'empty')),
+      await listOffset(target, -1, 7, 0, 'no-such-topic'),
     ]
   }),
   requestCase('OffsetForLeaderEpoch: a future epoch, and one that never existed', async ({ connection }) => {

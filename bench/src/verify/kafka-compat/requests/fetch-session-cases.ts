@@ -19,7 +19,7 @@ class Session {
     this.#topicId = topicId
   }
 
-  static async on(target: RequestTarget, topic: string): Promise<Session> {
+  static async create(target: RequestTarget, topic: string): Promise<Session> {
     return new Session(target, topic, await createTopic(target, topic, {}, PARTITION_COUNT))
   }
 
@@ -29,7 +29,7 @@ class Session {
     offsets: Readonly<Record<number, number>> = {},
     { version = 17, forget = [], ...request }: Draft<FetchRequest> & { version?: number; forget?: number[] } = {},
   ): Promise<unknown> {
-    const reference = version >= 13 ? { topicId: this.#topicId } : { topic: this.#topic }
+    const topicReference = version >= 13 ? { topicId: this.#topicId } : { topic: this.#topic }
     const partitions = Object.entries(offsets).map(([partition, fetchOffset]) => ({
       partition: Number(partition),
       fetchOffset,
@@ -38,8 +38,8 @@ class Session {
     const { errorCode, sessionId, responses } = await this.#target.connection.call(Fetch, version, {
       sessionId: this.#id,
       sessionEpoch,
-      topics: partitions.length === 0 ? [] : [{ ...reference, partitions }],
-      forgottenTopicsData: forget.length === 0 ? [] : [{ ...reference, partitions: forget }],
+      topics: partitions.length === 0 ? [] : [{ ...topicReference, partitions }],
+      forgottenTopicsData: forget.length === 0 ? [] : [{ ...topicReference, partitions: forget }],
       ...request,
     })
     const session = sessionId === this.#id ? 'same' : 'new'
@@ -61,12 +61,12 @@ class Session {
   }
 }
 
-const ALL = { 0: 0, 1: 0, 2: 0 }
+const ALL_FROM_START = { 0: 0, 1: 0, 2: 0 }
 
 export const sessionCases: readonly RequestCase[] = [
   requestCase('a session responds with the partitions that have changed', async (target) => {
-    const session = await Session.on(target, 'session-changes')
-    const results = [await session.fetch(0, ALL), await session.fetch(1)]
+    const session = await Session.create(target, 'session-changes')
+    const results = [await session.fetch(0, ALL_FROM_START), await session.fetch(1)]
     await session.produce(1)
     results.push(await session.fetch(2), await session.fetch(3), await session.fetch(4, { 1: 1 }))
     results.push(
@@ -77,16 +77,16 @@ export const sessionCases: readonly RequestCase[] = [
     return results
   }),
   requestCase('a session rotates its partitions under the byte limit', async (target) => {
-    const session = await Session.on(target, 'session-rotation')
+    const session = await Session.create(target, 'session-rotation')
     await session.produce(0, 1, 2)
-    const results = [await session.fetch(0, ALL, { maxBytes: 1 })]
+    const results = [await session.fetch(0, ALL_FROM_START, { maxBytes: 1 })]
     for (let epoch = 1; epoch <= 4; epoch++) results.push(await session.fetch(epoch, {}, { maxBytes: 1 }))
     return results
   }),
   requestCase('a session rejects wrong epochs and a change between names and ids', async (target) => {
-    const session = await Session.on(target, 'session-epochs')
+    const session = await Session.create(target, 'session-epochs')
     return [
-      await session.fetch(0, ALL),
+      await session.fetch(0, ALL_FROM_START),
       await session.fetch(2),
       await session.fetch(-2),
       await session.fetch(1, {}, { version: 12 }),
@@ -95,16 +95,16 @@ export const sessionCases: readonly RequestCase[] = [
     ]
   }),
   requestCase('a session ends when it is closed, replaced or emptied', async (target) => {
-    const session = await Session.on(target, 'session-ends')
+    const session = await Session.create(target, 'session-ends')
     return [
-      [await session.fetch(0, ALL), await session.fetch(-1, { 0: 0 }), await session.fetch(1)],
-      [await session.fetch(0, ALL), await session.fetch(0, { 0: 0 }), await session.fetch(1)],
+      [await session.fetch(0, ALL_FROM_START), await session.fetch(-1, { 0: 0 }), await session.fetch(1)],
+      [await session.fetch(0, ALL_FROM_START), await session.fetch(0, { 0: 0 }), await session.fetch(1)],
       [await session.fetch(2, { 1: 0 }, { forget: [0, 1, 2] }), await session.fetch(3)],
       [await session.fetch(0), await session.fetch(1, { 0: 0 })],
     ]
   }),
   requestCase('a session on a topic that is deleted and created again', async (target) => {
-    const session = await Session.on(target, 'session-recreated')
+    const session = await Session.create(target, 'session-recreated')
     await session.fetch(0, { 0: 0 })
     await target.connection.call(DeleteTopics, 5, { topicNames: ['session-recreated'], timeoutMs: 10_000 })
     await createTopic(target, 'session-recreated')

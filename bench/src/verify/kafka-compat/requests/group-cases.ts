@@ -17,7 +17,7 @@ async function stableGroup(target: RequestTarget, groupId: string): Promise<Grou
   return member
 }
 
-async function committed({ connection }: RequestTarget, groupId: string, version = 7) {
+async function fetchCommittedOffset({ connection }: RequestTarget, groupId: string, version = 7) {
   const topics = [{ name: TOPIC, partitionIndexes: [0] }]
   const request = version < 8 ? { groupId, topics } : { groups: [{ groupId, topics }] }
   const response = await connection.call(OffsetFetch, version, request)
@@ -26,7 +26,7 @@ async function committed({ connection }: RequestTarget, groupId: string, version
   return [group?.errorCode, partition?.errorCode, partition?.committedOffset, partition?.metadata]
 }
 
-async function described({ connection }: RequestTarget, groupId: string, version = 5) {
+async function describeGroup({ connection }: RequestTarget, groupId: string, version = 5) {
   const [group] = (await connection.call(DescribeGroups, version, { groups: [groupId] })).groups
   const members = group?.members.map(({ clientId, memberMetadata, memberAssignment }) => [
     clientId,
@@ -101,12 +101,12 @@ const joining: readonly RequestCase[] = [
     using first = await GroupMember.open(target, 'static')
     const joined = await first.join({ groupInstanceId })
     await first.sync({ [first.memberId]: 'all' })
-    using again = await GroupMember.open(target, 'static')
-    const returned = await again.join({ groupInstanceId })
+    using restarted = await GroupMember.open(target, 'static')
+    const returned = await restarted.join({ groupInstanceId })
     return {
       generations: [joined.generationId, returned.generationId],
       isOtherId: joined.memberId !== returned.memberId,
-      synced: await again.sync(),
+      synced: await restarted.sync(),
       earlier: await first.heartbeat(),
     }
   }),
@@ -134,14 +134,14 @@ const members: readonly RequestCase[] = [
         .filter(({ groupId }) => groupId === 'seen')
         .map(({ groupState, groupType, protocolType }) => [groupState, groupType, protocolType])
     }
-    const full = [await described(target, 'seen'), await listedAs()]
+    const whileStable = [await describeGroup(target, 'seen'), await listedAs()]
     await member.leave()
-    return [...full, await described(target, 'seen'), await listedAs()]
+    return [...whileStable, await describeGroup(target, 'seen'), await listedAs()]
   }),
   requestCase('groups that do not exist', async (target) => [
-    await described(target, 'no-such-group'),
-    await described(target, 'no-such-group', 6),
-    await committed(target, 'no-such-group'),
+    await describeGroup(target, 'no-such-group'),
+    await describeGroup(target, 'no-such-group', 6),
+    await fetchCommittedOffset(target, 'no-such-group'),
     (await target.connection.call(DeleteGroups, 2, { groupsNames: ['no-such-group'] })).results[0]?.errorCode,
   ]),
 ]
@@ -149,13 +149,13 @@ const members: readonly RequestCase[] = [
 const offsets: readonly RequestCase[] = [
   requestCase('committed offsets, with and without a member', async (target) => {
     using member = await stableGroup(target, 'offsets')
-    const outcomes = [await member.commit(TOPIC, 5), await committed(target, 'offsets')]
+    const outcomes = [await member.commit(TOPIC, 5), await fetchCommittedOffset(target, 'offsets')]
     await member.leave()
-    const alone = { generationIdOrMemberEpoch: -1, memberId: '' }
-    outcomes.push(await member.commit(TOPIC, 7, alone), await committed(target, 'offsets', 8))
+    const withoutMembership = { generationIdOrMemberEpoch: -1, memberId: '' }
+    outcomes.push(await member.commit(TOPIC, 7, withoutMembership), await fetchCommittedOffset(target, 'offsets', 8))
     outcomes.push(
-      await member.commit('no-such-topic', 7, alone),
-      await member.commit(TOPIC, 7, { ...alone, groupId: 'new' }),
+      await member.commit('no-such-topic', 7, withoutMembership),
+      await member.commit(TOPIC, 7, { ...withoutMembership, groupId: 'new' }),
     )
     return outcomes
   }),

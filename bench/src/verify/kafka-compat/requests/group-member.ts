@@ -12,7 +12,7 @@ import {
   SyncGroup,
 } from '@stratalog/kafka'
 import { ConsumerProtocolSubscription } from '@stratalog/kafka/records'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { RawConnection } from './raw-connection.ts'
 import type { RequestTarget } from './request-case.ts'
 
@@ -46,11 +46,12 @@ export class GroupMember implements Disposable {
 
   /** Connects once the coordinator is available. A new cluster must first create its offsets topic. */
   static async open({ address, connection }: RequestTarget, groupId: string): Promise<GroupMember> {
-    await retried(async () => {
+    await withRetries(async () => {
       const { errorCode } = await connection.call(FindCoordinator, 2, { key: groupId })
       if (errorCode !== 0) throw new Error(`FindCoordinator: ${errorCode}`)
-      const beat = await connection.call(Heartbeat, 0, { groupId, generationId: 0, memberId: 'nobody' })
-      if (beat.errorCode !== UNKNOWN_MEMBER_ID) throw new Error(`Heartbeat: ${beat.errorCode}`)
+      const heartbeatResponse = await connection.call(Heartbeat, 0, { groupId, generationId: 0, memberId: 'nobody' })
+      if (heartbeatResponse.errorCode !== UNKNOWN_MEMBER_ID)
+        throw new Error(`Heartbeat: ${heartbeatResponse.errorCode}`)
     })
     return new GroupMember(await RawConnection.open(address), groupId)
   }
@@ -79,14 +80,14 @@ export class GroupMember implements Disposable {
     return [response.errorCode, response.assignment.toString()]
   }
 
-  async heartbeat(change: { readonly memberId?: string; readonly generationId?: number } = {}): Promise<number> {
-    return (await this.#connection.call(Heartbeat, 3, { ...this.#identity(), ...change })).errorCode
+  async heartbeat(overrides: { readonly memberId?: string; readonly generationId?: number } = {}): Promise<number> {
+    return (await this.#connection.call(Heartbeat, 3, { ...this.#identity(), ...overrides })).errorCode
   }
 
-  async commit(topic: string, committedOffset: number, change: object = {}): Promise<number | undefined> {
+  async commit(topic: string, committedOffset: number, overrides: object = {}): Promise<number | undefined> {
     const { generationId, ...identity } = this.#identity()
     const topics = [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: 'note' }] }]
-    const request = { ...identity, generationIdOrMemberEpoch: generationId, topics, ...change }
+    const request = { ...identity, generationIdOrMemberEpoch: generationId, topics, ...overrides }
     return (await this.#connection.call(OffsetCommit, 7, request)).topics[0]?.partitions[0]?.errorCode
   }
 

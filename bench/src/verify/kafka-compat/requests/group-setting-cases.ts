@@ -5,28 +5,28 @@ import { ConsumerGroupHeartbeat, DeleteGroups, DescribeConfigs, IncrementalAlter
 import { GroupMember } from './group-member.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 
-const GROUP = 32
+const GROUP_RESOURCE_TYPE = 32
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
-const GROUP_SOURCE = 8
+const GROUP_CONFIG_SOURCE = 8
 /** Kafka's broker applies a change shortly after its controller has acknowledged it. */
-const APPLY_MS = 300
+const APPLY_DELAY_MS = 300
 
 type Change = readonly [name: string, value: string | null, operation?: number]
 
 async function alter({ connection }: RequestTarget, resourceName: string, ...changes: readonly Change[]) {
   const configs = changes.map(([name, value, configOperation = SET]) => ({ name, value, configOperation }))
-  const resources = [{ resourceType: GROUP, resourceName, configs }]
+  const resources = [{ resourceType: GROUP_RESOURCE_TYPE, resourceName, configs }]
   return (await connection.call(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode
 }
 
 async function describe({ connection }: RequestTarget, resourceName: string) {
-  const resources = [{ resourceType: GROUP, resourceName, configurationKeys: null }]
+  const resources = [{ resourceType: GROUP_RESOURCE_TYPE, resourceName, configurationKeys: null }]
   return (await connection.call(DescribeConfigs, 4, { resources })).results[0]
 }
 
 async function overriddenSettings(target: RequestTarget, groupId: string): Promise<Record<string, string | null>> {
   const overrides = (await describe(target, groupId))?.configs.filter(
-    ({ configSource }) => configSource === GROUP_SOURCE,
+    ({ configSource }) => configSource === GROUP_CONFIG_SOURCE,
   )
   return Object.fromEntries(overrides?.map(({ name, value }) => [name, value]) ?? [])
 }
@@ -36,7 +36,7 @@ function changesCase(name: string, lists: readonly (readonly Change[])[], differ
   const run = async (target: RequestTarget) => {
     const codes = []
     for (const [index, changes] of lists.entries()) codes.push(await alter(target, `${name}-${index}`, ...changes))
-    await sleep(APPLY_MS)
+    await sleep(APPLY_DELAY_MS)
     const outcomes: Record<string, unknown> = {}
     for (const [index, changes] of lists.entries()) {
       outcomes[JSON.stringify(changes)] = [codes[index], await overriddenSettings(target, `${name}-${index}`)]
@@ -46,7 +46,7 @@ function changesCase(name: string, lists: readonly (readonly Change[])[], differ
   return requestCase(`settings: ${name}`, run, difference)
 }
 
-function valuesOf(values: Readonly<Record<string, readonly (string | null)[]>>): Change[][] {
+function oneChangePerValue(values: Readonly<Record<string, readonly (string | null)[]>>): Change[][] {
   return Object.entries(values).flatMap(([name, list]) => list.map((value): Change[] => [[name, value]]))
 }
 
@@ -60,7 +60,7 @@ export const groupSettingCases: readonly RequestCase[] = [
   }),
   changesCase(
     'values',
-    valuesOf({
+    oneChangePerValue({
       'consumer.session.timeout.ms': ['55000', ' +055000 ', '5e4', '50000.0', '', '0', '2147483648', null],
       'consumer.heartbeat.interval.ms': ['5000', '15000', '0', '50000'],
       'consumer.assignment.interval.ms': ['-1', '0', '15000', '15001'],
@@ -100,7 +100,10 @@ export const groupSettingCases: readonly RequestCase[] = [
   ]),
   changesCase(
     'wider ranges',
-    valuesOf({ 'consumer.session.timeout.ms': ['10000', '120000'], 'consumer.heartbeat.interval.ms': ['500'] }),
+    oneChangePerValue({
+      'consumer.session.timeout.ms': ['10000', '120000'],
+      'consumer.heartbeat.interval.ms': ['500'],
+    }),
     'session timeouts and heartbeat intervals of groups have wider ranges',
   ),
   requestCase('settings: an empty group id', async (target) => [
@@ -111,14 +114,14 @@ export const groupSettingCases: readonly RequestCase[] = [
     const groupId = 'configured'
     using _ready = await GroupMember.open(target, groupId)
     await alter(target, groupId, ['consumer.heartbeat.interval.ms', '7000'])
-    await sleep(APPLY_MS)
+    await sleep(APPLY_DELAY_MS)
     const remove = async () => {
       return (await target.connection.call(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode
     }
-    const unused = await remove()
+    const codeBeforeFirstJoin = await remove()
     const join = { groupId, memberId: 'm', rebalanceTimeoutMs: 1000, subscribedTopicNames: [], topicPartitions: [] }
     const { heartbeatIntervalMs } = await target.connection.call(ConsumerGroupHeartbeat, 1, join)
     await target.connection.call(ConsumerGroupHeartbeat, 1, { groupId, memberId: 'm', memberEpoch: -1 })
-    return [unused, heartbeatIntervalMs, await remove(), await overriddenSettings(target, groupId)]
+    return [codeBeforeFirstJoin, heartbeatIntervalMs, await remove(), await overriddenSettings(target, groupId)]
   }),
 ]

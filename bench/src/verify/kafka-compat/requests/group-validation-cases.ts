@@ -21,7 +21,13 @@ import { type RequestCase, type RequestTarget, requestCase } from './request-cas
 import { createTopic } from './topics.ts'
 
 const TOPIC = 'validated'
-const IDS = { empty: '', blank: ' ', long: 'g'.repeat(32_000), control: 'a\n\0b', unicode: 'gr\u00fcn/\u{1f600}' }
+const UNUSUAL_GROUP_IDS = {
+  empty: '',
+  blank: ' ',
+  long: 'g'.repeat(32_000),
+  control: 'a\n\0b',
+  unicode: 'gr\u00fcn/\u{1f600}',
+}
 
 type Commit = Draft<OffsetCommitRequest['topics'][number]['partitions'][number]>
 type Step = () => Promise<unknown>
@@ -99,8 +105,14 @@ class GroupRequests {
 
   /** Sends a ConsumerGroupHeartbeat whose defaults are those of a joining member. */
   join(groupId: string, request: Draft<ConsumerGroupHeartbeatRequest> = {}, version = 1) {
-    const first = { rebalanceTimeoutMs: 10_000, subscribedTopicNames: [TOPIC], topicPartitions: [] }
-    return this.call(ConsumerGroupHeartbeat, version, { groupId, memberId: 'm', memberEpoch: 0, ...first, ...request })
+    const joinDefaults = { rebalanceTimeoutMs: 10_000, subscribedTopicNames: [TOPIC], topicPartitions: [] }
+    return this.call(ConsumerGroupHeartbeat, version, {
+      groupId,
+      memberId: 'm',
+      memberEpoch: 0,
+      ...joinDefaults,
+      ...request,
+    })
   }
 
   async heartbeat(groupId: string, memberEpoch: number, request: Draft<ConsumerGroupHeartbeatRequest> = {}) {
@@ -200,12 +212,12 @@ function identitySteps(requests: GroupRequests, groupId: string, memberId: strin
 
 async function classicCodes({ call }: GroupRequests, groupId: string) {
   const identity = { groupId, memberId: 'unknown', generationId: 1 }
-  const left = await call(LeaveGroup, 4, { groupId, members: [{ memberId: 'unknown' }] })
+  const leaveResponse = await call(LeaveGroup, 4, { groupId, members: [{ memberId: 'unknown' }] })
   return {
     heartbeat: (await call(Heartbeat, 4, identity)).errorCode,
     sync: (await call(SyncGroup, 4, identity)).errorCode,
     syncWithoutProtocol: (await call(SyncGroup, 5, identity)).errorCode,
-    leave: [left.errorCode, left.members.map(({ errorCode }) => errorCode)],
+    leave: [leaveResponse.errorCode, leaveResponse.members.map(({ errorCode }) => errorCode)],
     leaveV1: (await call(LeaveGroup, 1, { groupId, memberId: 'unknown' })).errorCode,
   }
 }
@@ -243,7 +255,7 @@ export const groupValidationCases: readonly RequestCase[] = [
     ),
   ),
   groupCase('unusual group ids', (requests) =>
-    runEach(IDS, (groupId) =>
+    runEach(UNUSUAL_GROUP_IDS, (groupId) =>
       runSteps({
         find: async () => (await requests.call(FindCoordinator, 3, { key: groupId })).errorCode,
         absent: async () => [await requests.fetch(groupId), await requests.deleteGroup(groupId)],

@@ -1,7 +1,7 @@
 /** Produce cases: which batches are accepted, and the errors for the others. */
 import { Fetch, InitProducerId, ListOffsets, Metadata, Produce } from '@stratalog/kafka'
 import { encodeLeaderChange } from '@stratalog/proto/records'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { RawConnection } from './raw-connection.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { batchOf, createTopic, produce } from './topics.ts'
@@ -17,8 +17,8 @@ async function codesOf(target: RequestTarget, records: Buffer | null, version?: 
 }
 
 /** Allocates an unused producer id. */
-async function newProducer({ connection }: RequestTarget): Promise<number> {
-  return retried(async () => {
+async function newProducerId({ connection }: RequestTarget): Promise<number> {
+  return withRetries(async () => {
     const { errorCode, producerId } = await connection.call(InitProducerId, 4, { transactionalId: null })
     if (errorCode !== 0) throw new Error(`InitProducerId: ${errorCode}`)
     return producerId
@@ -31,7 +31,7 @@ type Step = readonly [epoch: number, sequence: number]
 function sequenceCase(name: string, topic: string, steps: readonly Step[]): RequestCase {
   return requestCase(`idempotent producer: ${name}`, async (target) => {
     await createTopic(target, topic)
-    const producerId = await newProducer(target)
+    const producerId = await newProducerId(target)
     const outcomes = []
     for (const [producerEpoch, baseSequence] of steps) {
       const batch = batchOf(1, { producerId, producerEpoch, baseSequence })
@@ -42,7 +42,7 @@ function sequenceCase(name: string, topic: string, steps: readonly Step[]): Requ
   })
 }
 
-function changed(batch: Buffer, change: (batch: Buffer) => void): Buffer {
+function withChange(batch: Buffer, change: (batch: Buffer) => void): Buffer {
   change(batch)
   return batch
 }
@@ -73,7 +73,7 @@ const rejectionCases: readonly RequestCase[] = [
   requestCase('a wrong checksum, a control batch, half a batch', async (target) => [
     await codesOf(
       target,
-      changed(batchOf(2), (batch) => batch.writeUInt8(batch.at(-1)! ^ 1, batch.length - 1)),
+      withChange(batchOf(2), (batch) => batch.writeUInt8(batch.at(-1)! ^ 1, batch.length - 1)),
     ),
     await codesOf(target, encodeLeaderChange({ leaderId: 1, voterIds: [1], grantingVoterIds: [1], timestamp: 5 })),
     await codesOf(target, batchOf(2).subarray(0, 70)),
@@ -192,7 +192,7 @@ export const produceCases: readonly RequestCase[] = [
   ]),
   requestCase('the sequence wraps to 0 after its greatest value', async (target) => {
     await createTopic(target, 'wrapped')
-    const producer = { producerId: await newProducer(target), producerEpoch: 0 }
+    const producer = { producerId: await newProducerId(target), producerEpoch: 0 }
     const first = await produce(target, 'wrapped', batchOf(2, { ...producer, baseSequence: 2 ** 31 - 2 }))
     const second = await produce(target, 'wrapped', batchOf(1, { ...producer, baseSequence: 0 }))
     return [first.errorCode, second.errorCode, second.baseOffset]

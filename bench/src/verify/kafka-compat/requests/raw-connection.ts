@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { type Api, type Draft, decodeResponse, encodeRequest, SIZE_BYTES } from '@stratalog/kafka'
 
-const DEADLINE_MS = 30_000
+const RESPONSE_TIMEOUT_MS = 30_000
 
 export class RawConnection implements Disposable {
   readonly #socket: Socket
@@ -30,7 +30,7 @@ export class RawConnection implements Disposable {
     return new RawConnection(socket)
   }
 
-  /** Rejects when the broker closes the connection instead of responding. */
+  /** Sends a request and returns its response. Rejects if the broker closes the connection instead of responding. */
   async call<Request, Response>(
     api: Api<Request, Response>,
     version: number,
@@ -80,7 +80,10 @@ export class RawConnection implements Disposable {
 
   #nextActivity(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`no response within ${DEADLINE_MS} ms`)), DEADLINE_MS)
+      const timer = setTimeout(
+        () => reject(new Error(`no response within ${RESPONSE_TIMEOUT_MS} ms`)),
+        RESPONSE_TIMEOUT_MS,
+      )
       this.#onActivity = () => {
         clearTimeout(timer)
         resolve()

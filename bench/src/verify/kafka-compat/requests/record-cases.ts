@@ -7,11 +7,12 @@ import { batchOf, createTopic, produce } from './topics.ts'
 
 const HOUR_MS = 3_600_000
 const CODECS: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
-const IGNORED = 'the base offset of a produced batch is ignored'
+// Phrases from docs/kafka.md that document deliberate differences from Kafka.
+const BASE_OFFSET_IGNORED = 'the base offset of a produced batch is ignored'
 const UNDECODABLE = 'a batch that cannot be decoded gets an error that names the cause'
 const UNREPRESENTABLE = 'the log stores only batches that every consumer can read'
 
-/** The error code, and the indexes of the records that the response names. */
+/** Produces the batch. Returns the error code and the indexes of the rejected records. */
 async function resultOf(target: RequestTarget, topic: string, batch: Buffer, version?: number): Promise<unknown> {
   const { errorCode, recordErrors } = await produce(target, topic, batch, version)
   return [errorCode, recordErrors.map(({ batchIndex }) => batchIndex)]
@@ -54,7 +55,7 @@ const headerCases: readonly RequestCase[] = [
   headerCase('more records than offsets', (batch) => batch.writeInt32BE(0, 23)),
   headerCase('more offsets than records', (batch) => batch.writeInt32BE(5, 23)),
   headerCase('a negative offset range', (batch) => batch.writeInt32BE(-1, 23)),
-  headerCase('a base offset', (batch) => batch.writeBigInt64BE(7n, 0), IGNORED),
+  headerCase('a base offset', (batch) => batch.writeBigInt64BE(7n, 0), BASE_OFFSET_IGNORED),
   headerCase('a negative base offset', (batch) => batch.writeBigInt64BE(-1n, 0)),
   headerCase('a leader epoch', (batch) => batch.writeInt32BE(9, 12)),
   headerCase('a negative leader epoch', (batch) => batch.writeInt32BE(-7, 12)),

@@ -23,7 +23,7 @@ const ACL = {
   permissionType: ACL_PERMISSIONS.allow,
 }
 
-async function createdAcls({ connection }: RequestTarget, creations: readonly object[]): Promise<number[]> {
+async function createAcls({ connection }: RequestTarget, creations: readonly object[]): Promise<number[]> {
   const { results } = await connection.call(CreateAcls, 3, { creations })
   return results.map(({ errorCode }) => errorCode)
 }
@@ -37,7 +37,7 @@ const acls: readonly RequestCase[] = [
   requestCase(
     'CreateAcls: rejected entries',
     (target) =>
-      createdAcls(target, [
+      createAcls(target, [
         { ...ACL, resourceName: '' },
         { ...ACL, principal: 'alice' },
         { ...ACL, resourceType: RESOURCE_TYPES.cluster, resourceName: 'other' },
@@ -50,7 +50,7 @@ const acls: readonly RequestCase[] = [
     'INVALID_REQUEST for each invalid entry',
   ),
   requestCase('DescribeAcls and DeleteAcls: filters', async (target) => {
-    const created = await createdAcls(target, [
+    const created = await createAcls(target, [
       ACL,
       ACL,
       { ...ACL, operation: ACL_OPERATIONS.write },
@@ -78,29 +78,25 @@ const acls: readonly RequestCase[] = [
   }),
 ]
 
-const SALTED = { salt: Buffer.from('some salt'), saltedPassword: Buffer.alloc(32, 7), iterations: 4096 }
+const SCRAM_CREDENTIAL = { salt: Buffer.from('some salt'), saltedPassword: Buffer.alloc(32, 7), iterations: 4096 }
 
-async function changedUsers(
-  { connection }: RequestTarget,
-  upsertions: readonly object[],
-  deletions: readonly object[],
-) {
+async function alterUsers({ connection }: RequestTarget, upsertions: readonly object[], deletions: readonly object[]) {
   const { results } = await connection.call(AlterUserScramCredentials, 0, { upsertions, deletions })
   return results.map(({ user, errorCode }) => `${user}: ${errorCode}`).sort()
 }
 
 const users: readonly RequestCase[] = [
   requestCase('AlterUserScramCredentials: invalid users are rejected individually', (target) =>
-    changedUsers(
+    alterUsers(
       target,
       [
-        { name: 'good', mechanism: 1, ...SALTED },
-        { name: '', mechanism: 1, ...SALTED },
-        { name: 'few', mechanism: 1, ...SALTED, iterations: 4095 },
-        { name: 'many', mechanism: 1, ...SALTED, iterations: 16385 },
-        { name: 'odd', mechanism: 7, ...SALTED },
-        { name: 'twice', mechanism: 1, ...SALTED },
-        { name: 'twice', mechanism: 1, ...SALTED },
+        { name: 'good', mechanism: 1, ...SCRAM_CREDENTIAL },
+        { name: '', mechanism: 1, ...SCRAM_CREDENTIAL },
+        { name: 'few', mechanism: 1, ...SCRAM_CREDENTIAL, iterations: 4095 },
+        { name: 'many', mechanism: 1, ...SCRAM_CREDENTIAL, iterations: 16385 },
+        { name: 'odd', mechanism: 7, ...SCRAM_CREDENTIAL },
+        { name: 'twice', mechanism: 1, ...SCRAM_CREDENTIAL },
+        { name: 'twice', mechanism: 1, ...SCRAM_CREDENTIAL },
       ],
       [{ name: 'nobody', mechanism: 1 }],
     ),
@@ -116,14 +112,14 @@ const users: readonly RequestCase[] = [
   }),
   requestCase('AlterUserScramCredentials: a user is deleted', async (target) => {
     const removal = [{ name: 'good', mechanism: 1 }]
-    return [await changedUsers(target, [], removal), await changedUsers(target, [], removal)]
+    return [await alterUsers(target, [], removal), await alterUsers(target, [], removal)]
   }),
 ]
 
 const user = (entityName: string | null) => ({ entityType: 'user', entityName })
 const client = (entityName: string | null) => ({ entityType: 'client-id', entityName })
 
-async function changedQuotas(
+async function alterQuotas(
   { connection }: RequestTarget,
   changes: readonly (readonly [readonly object[], string, number | null])[],
 ) {
@@ -137,27 +133,27 @@ async function changedQuotas(
 }
 
 /** Kafka's broker applies a change shortly after its controller has acknowledged it. */
-const APPLY_MS = 1000
-const RATE = 'producer_byte_rate'
+const APPLY_DELAY_MS = 1000
+const PRODUCER_RATE_KEY = 'producer_byte_rate'
 
 const quotas: readonly RequestCase[] = [
   requestCase('AlterClientQuotas: rejected entries', (target) =>
-    changedQuotas(target, [
+    alterQuotas(target, [
       [[user('a')], 'no_such_rate', 5],
-      [[user('b')], RATE, 1.5],
+      [[user('b')], PRODUCER_RATE_KEY, 1.5],
       [[user('c')], 'connection_creation_rate', 5],
-      [[{ entityType: 'ip', entityName: '10.0.0.1' }], RATE, 5],
-      [[user('')], RATE, 5],
-      [[{ entityType: 'group', entityName: 'g' }], RATE, 5],
+      [[{ entityType: 'ip', entityName: '10.0.0.1' }], PRODUCER_RATE_KEY, 5],
+      [[user('')], PRODUCER_RATE_KEY, 5],
+      [[{ entityType: 'group', entityName: 'g' }], PRODUCER_RATE_KEY, 5],
     ]),
   ),
   requestCase('DescribeClientQuotas: filters', async (target) => {
     const entities = [[user('alice')], [user('alice'), client('app')], [user(null)], [client('app')]]
-    const set = await changedQuotas(
+    const set = await alterQuotas(
       target,
-      entities.map((entity, index) => [entity, RATE, 1000 + index]),
+      entities.map((entity, index) => [entity, PRODUCER_RATE_KEY, 1000 + index]),
     )
-    await sleep(APPLY_MS)
+    await sleep(APPLY_DELAY_MS)
     const found = []
     for (const [strict, ...components] of [
       [false],
@@ -174,9 +170,9 @@ const quotas: readonly RequestCase[] = [
       const values = response.entries?.flatMap((entry) => entry.values.map(({ value }) => value)).sort()
       found.push([response.errorCode, values ?? null])
     }
-    const removed = await changedQuotas(
+    const removed = await alterQuotas(
       target,
-      entities.map((entity) => [entity, RATE, null]),
+      entities.map((entity) => [entity, PRODUCER_RATE_KEY, null]),
     )
     return [set, found, removed]
   }),

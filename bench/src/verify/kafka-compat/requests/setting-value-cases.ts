@@ -1,9 +1,9 @@
 /** Which values of topic and broker settings are accepted, and how they are read back. */
 import { CreateTopics, DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 
-const [TOPIC, BROKER] = [2, 4]
+const [TOPIC_RESOURCE, BROKER_RESOURCE] = [2, 4]
 const [SET, DELETE, APPEND] = [0, 1, 2]
 const TIMEOUT_MS = 10_000
 
@@ -45,8 +45,8 @@ async function readBack({ connection }: RequestTarget, topic: string, name: stri
   const topics = [{ name: topic, numPartitions: 1, replicationFactor: 1, configs: [{ name, value }] }]
   const errorCode = (await connection.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics[0]?.errorCode
   if (errorCode !== 0) return errorCode
-  const resources = [{ resourceType: TOPIC, resourceName: topic, configurationKeys: [name] }]
-  return await retried(async () => {
+  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: [name] }]
+  return await withRetries(async () => {
     const [config] = (await connection.call(DescribeConfigs, 4, { resources })).results[0]?.configs ?? []
     if (config === undefined) throw new Error(`${topic} is not known yet`)
     return [config.value, config.configSource, config.configType, config.readOnly]
@@ -65,7 +65,9 @@ export const settingValueCases: readonly RequestCase[] = [
   requestCase('dynamic settings of a broker', async ({ connection }) => {
     const outcomes = []
     for (const [name, configOperation, value] of BROKER_CHANGES) {
-      const resources = [{ resourceType: BROKER, resourceName: '1', configs: [{ name, configOperation, value }] }]
+      const resources = [
+        { resourceType: BROKER_RESOURCE, resourceName: '1', configs: [{ name, configOperation, value }] },
+      ]
       const { responses } = await connection.call(IncrementalAlterConfigs, 1, { resources, validateOnly: true })
       outcomes.push([name, responses[0]?.errorCode])
     }

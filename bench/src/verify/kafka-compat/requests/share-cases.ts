@@ -1,4 +1,4 @@
-/** Share groups: the validation of heartbeats, fetches, acknowledgements and the operators' requests. */
+/** Comparison cases for share groups: the validation of heartbeats, fetches, acknowledgements and admin requests. */
 import {
   AlterShareGroupOffsets,
   DeleteRecords,
@@ -16,13 +16,13 @@ import { type Acknowledgement, awaitCoordinator, configureGroup, partitionWith, 
 import { batchOf, createTopic, produce } from './topics.ts'
 
 const [GAP, ACCEPT, RELEASE, RENEW] = [0, 1, 2, 4] as const
-const UNKNOWN_ID = 'ab'.repeat(16)
+const UNKNOWN_TOPIC_ID = 'ab'.repeat(16)
 
-/** Offsets by partition, by topic. */
-type Starts = Readonly<Record<string, Readonly<Record<number, number>>>>
+/** Start offsets, by topic and then by partition. */
+type StartOffsets = Readonly<Record<string, Readonly<Record<number, number>>>>
 
 /** Creates a topic with three batches of two records in partition 0, and returns its id. */
-async function filledTopic(target: RequestTarget, name: string, partitionCount = 1): Promise<string> {
+async function createFilledTopic(target: RequestTarget, name: string, partitionCount = 1): Promise<string> {
   const topicId = await createTopic(target, name, { 'retention.ms': '-1' }, partitionCount)
   for (let batch = 0; batch < 3; batch++) await produce(target, name, batchOf(2))
   await awaitCoordinator(target, name)
@@ -30,15 +30,15 @@ async function filledTopic(target: RequestTarget, name: string, partitionCount =
 }
 
 /**
- * Creates a {@link filledTopic} and a share group of the same name that reads from the start. Returns the group's only
- * member and the topic id.
+ * Creates a topic with {@link createFilledTopic}, and a share group of the same name that reads from the start.
+ * Returns the group's only member and the topic id.
  */
-async function reader(
+async function createGroupWithMember(
   target: RequestTarget,
   name: string,
   settings: Readonly<Record<string, string>> = {},
 ): Promise<[ShareMember, string]> {
-  const topicId = await filledTopic(target, name)
+  const topicId = await createFilledTopic(target, name)
   await configureGroup(target, name, { 'share.auto.offset.reset': 'earliest', ...settings })
   const member = await ShareMember.open(target, name, topicId)
   await member.join(name)
@@ -46,49 +46,54 @@ async function reader(
 }
 
 /** Creates a topic and a consumer group of the same name, by committing an offset. Returns the topic id. */
-async function consumerGroup(target: RequestTarget, name: string): Promise<string> {
-  const topicId = await filledTopic(target, name)
+async function createConsumerGroup(target: RequestTarget, name: string): Promise<string> {
+  const topicId = await createFilledTopic(target, name)
   const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
   await target.connection.call(OffsetCommit, 8, { groupId: name, generationIdOrMemberEpoch: -1, topics })
   return topicId
 }
 
 /** Runs the steps in order, and returns their outcomes by name. */
-async function outcomes<Step>(steps: Readonly<Record<string, Step>>, run: (step: Step) => Promise<unknown>) {
+async function runSteps<Step>(steps: Readonly<Record<string, Step>>, run: (step: Step) => Promise<unknown>) {
   const found: Record<string, unknown> = {}
   for (const [name, step] of Object.entries(steps)) found[name] = await run(step)
   return found
 }
 
-async function alter({ connection }: RequestTarget, groupId: string, starts: Starts) {
+async function alterOffsets({ connection }: RequestTarget, groupId: string, starts: StartOffsets) {
   const topics = Object.entries(starts).map(([topicName, offsets]) => ({
     topicName,
     partitions: Object.entries(offsets).map(([index, startOffset]) => ({ partitionIndex: Number(index), startOffset })),
   }))
   const { errorCode, responses } = await connection.call(AlterShareGroupOffsets, 0, { groupId, topics })
   const results = responses.flatMap(({ topicName, topicId, partitions }) =>
-    partitions.map((each) => `${topicName} ${hasId(topicId)} ${each.partitionIndex}: ${each.errorCode}`),
+    partitions.map((each) => `${topicName} ${idPresenceText(topicId)} ${each.partitionIndex}: ${each.errorCode}`),
   )
   return [errorCode, ...results.sort()]
 }
 
+/** Sends DescribeShareGroupOffsets, and returns the group's error code and a line for each partition. */
 async function offsets({ connection }: RequestTarget, groupId: string, requested: Record<string, number[]> | null) {
   const topics = requested && Object.entries(requested).map(([topicName, partitions]) => ({ topicName, partitions }))
   const [group] = (await connection.call(DescribeShareGroupOffsets, 1, { groups: [{ groupId, topics }] })).groups
   const results = group?.topics.flatMap(({ topicName, topicId, partitions }) =>
     partitions.map(({ partitionIndex, errorCode, startOffset }) => {
-      return `${topicName} ${hasId(topicId)} ${partitionIndex}: ${errorCode} at ${startOffset}`
+      return `${topicName} ${idPresenceText(topicId)} ${partitionIndex}: ${errorCode} at ${startOffset}`
     }),
   )
   return [group?.errorCode, ...(results ?? []).sort()]
 }
 
-async function remove({ connection }: RequestTarget, groupId: string, names: readonly string[]) {
+async function deleteOffsets({ connection }: RequestTarget, groupId: string, names: readonly string[]) {
   const topics = names.map((topicName) => ({ topicName }))
   const { errorCode, responses } = await connection.call(DeleteShareGroupOffsets, 0, { groupId, topics })
-  return [errorCode, ...responses.map((each) => `${each.topicName} ${hasId(each.topicId)}: ${each.errorCode}`).sort()]
+  return [
+    errorCode,
+    ...responses.map((each) => `${each.topicName} ${idPresenceText(each.topicId)}: ${each.errorCode}`).sort(),
+  ]
 }
 
+/** Sends ShareGroupDescribe, and returns the group's error code, state and members. */
 async function described({ connection }: RequestTarget, groupId: string) {
   const [group] = (await connection.call(ShareGroupDescribe, 1, { groupIds: [groupId] })).groups
   const members = group?.members.map(({ memberId, rackId, subscribedTopicNames }) => {
@@ -97,13 +102,13 @@ async function described({ connection }: RequestTarget, groupId: string) {
   return [group?.errorCode, group?.groupState, members]
 }
 
-function hasId(topicId: string): string {
+function idPresenceText(topicId: string): string {
   return /[^0]/.test(topicId) ? 'with id' : 'without id'
 }
 
 const membership: readonly RequestCase[] = [
   requestCase('ShareGroupHeartbeat: invalid fields', async (target) => {
-    using member = await ShareMember.open(target, 'share-invalid', await filledTopic(target, 'share-invalid'))
+    using member = await ShareMember.open(target, 'share-invalid', await createFilledTopic(target, 'share-invalid'))
     const join = { memberEpoch: 0, subscribedTopicNames: ['share-invalid'] }
     const requests: Record<string, Draft<ShareGroupHeartbeatRequest>> = {
       'empty group id': { ...join, groupId: '' },
@@ -120,13 +125,13 @@ const membership: readonly RequestCase[] = [
       'unknown member': { memberEpoch: 1, memberId: 'other' },
       'epoch from the future': { memberEpoch: 1000 },
     }
-    return await outcomes(requests, async (fields) => (await member.heartbeat(fields)).errorCode)
+    return await runSteps(requests, async (fields) => (await member.heartbeat(fields)).errorCode)
   }),
   requestCase(
     'ShareGroupHeartbeat: an unknown group',
     async (target) => {
-      using member = await ShareMember.open(target, 'share-unknown', UNKNOWN_ID)
-      return await outcomes(
+      using member = await ShareMember.open(target, 'share-unknown', UNKNOWN_TOPIC_ID)
+      return await runSteps(
         { stay: 3, leave: -1 },
         async (memberEpoch) => (await member.heartbeat({ memberEpoch })).errorCode,
       )
@@ -134,44 +139,44 @@ const membership: readonly RequestCase[] = [
     'share group members are not stored',
   ),
   requestCase('ShareGroupHeartbeat: a member that joins again receives its assignment', async (target) => {
-    using member = (await reader(target, 'share-rejoined'))[0]
+    using member = (await createGroupWithMember(target, 'share-rejoined'))[0]
     const again = await member.heartbeat({ memberEpoch: 0, subscribedTopicNames: ['share-rejoined'] })
     const unchanged = await member.heartbeat()
     const full = await member.heartbeat({ subscribedTopicNames: ['share-rejoined'] })
     const none = await member.heartbeat({ subscribedTopicNames: [] })
-    const left = await member.heartbeat({ memberEpoch: -1 })
-    const counts = [again, unchanged, full, left].map(({ assignment }) => assignment?.topicPartitions.length)
-    return [counts, none.errorCode, left.memberEpoch]
+    const leaveResponse = await member.heartbeat({ memberEpoch: -1 })
+    const counts = [again, unchanged, full, leaveResponse].map(({ assignment }) => assignment?.topicPartitions.length)
+    return [counts, none.errorCode, leaveResponse.memberEpoch]
   }),
   requestCase('ShareGroupDescribe: groups in each state', async (target) => {
-    using member = (await reader(target, 'share-described'))[0]
+    using member = (await createGroupWithMember(target, 'share-described'))[0]
     await member.heartbeat({ rackId: 'east' })
     const stable = await described(target, 'share-described')
     await member.heartbeat({ memberEpoch: -1 })
-    using waiting = await ShareMember.open(target, 'share-waiting', UNKNOWN_ID)
+    using waiting = await ShareMember.open(target, 'share-waiting', UNKNOWN_TOPIC_ID)
     await waiting.heartbeat({ subscribedTopicNames: ['share-absent'] })
     const groups = { empty: 'share-described', unknown: 'share-absent', unnamed: '', 'no topic': 'share-waiting' }
-    return { stable, ...(await outcomes(groups, (groupId) => described(target, groupId))) }
+    return { stable, ...(await runSteps(groups, (groupId) => described(target, groupId))) }
   }),
   requestCase('share requests about a consumer group', async (target) => {
     const name = 'share-of-consumers'
-    using member = await ShareMember.open(target, name, await consumerGroup(target, name))
+    using member = await ShareMember.open(target, name, await createConsumerGroup(target, name))
     return {
       heartbeat: (await member.heartbeat({ subscribedTopicNames: [name] })).errorCode,
       described: await described(target, name),
       offsets: await offsets(target, name, { [name]: [0] }),
       all: await offsets(target, name, null),
-      altered: await alter(target, name, { [name]: { 0: 1 } }),
-      removed: await remove(target, name, [name]),
+      altered: await alterOffsets(target, name, { [name]: { 0: 1 } }),
+      removed: await deleteOffsets(target, name, [name]),
     }
   }),
 ]
 
 const fetching: readonly RequestCase[] = [
   requestCase('ShareFetch: invalid fields', async (target) => {
-    const [opened, topicId] = await reader(target, 'share-fetched')
+    const [opened, topicId] = await createGroupWithMember(target, 'share-fetched')
     using member = opened
-    await member.records()
+    await member.fetchUntilRecords()
     const renewal = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0, batchSize: 0 }
     const requests: Record<string, Draft<ShareFetchRequest>> = {
       'null group id': { groupId: null },
@@ -192,25 +197,29 @@ const fetching: readonly RequestCase[] = [
       'unknown partition': { shareSessionEpoch: 0, topics: [{ topicId, partitions: [partitionWith(7, [])] }] },
       close: { shareSessionEpoch: -1, topics: [] },
     }
-    return await outcomes(requests, (fields) => member.fetch(fields))
+    return await runSteps(requests, (fields) => member.fetch(fields))
   }),
   requestCase('ShareFetch: only the first batch may exceed max_bytes', async (target) => {
     const limits = { 'one byte': 1, 'a batch and a half': Math.floor(1.5 * batchOf(2).length) }
-    return await outcomes(limits, async (maxBytes) => {
-      using member = (await reader(target, `share-bytes-${maxBytes}`))[0]
-      return [await member.records({ maxBytes }), await member.records({ maxBytes }), await member.records()]
+    return await runSteps(limits, async (maxBytes) => {
+      using member = (await createGroupWithMember(target, `share-bytes-${maxBytes}`))[0]
+      return [
+        await member.fetchUntilRecords({ maxBytes }),
+        await member.fetchUntilRecords({ maxBytes }),
+        await member.fetchUntilRecords(),
+      ]
     })
   }),
   requestCase('ShareFetch: deleted records are skipped', async (target) => {
-    using member = (await reader(target, 'share-deleted'))[0]
-    const first = await member.records({ maxRecords: 2 })
+    using member = (await createGroupWithMember(target, 'share-deleted'))[0]
+    const first = await member.fetchUntilRecords({ maxRecords: 2 })
     const topics = [{ name: 'share-deleted', partitions: [{ partitionIndex: 0, offset: 4 }] }]
     await target.connection.call(DeleteRecords, 2, { topics, timeoutMs: 10_000 })
-    return [first, await member.records({ maxRecords: 2 })]
+    return [first, await member.fetchUntilRecords({ maxRecords: 2 })]
   }),
   requestCase('ShareAcknowledge: invalid batches', async (target) => {
-    using member = (await reader(target, 'share-batches'))[0]
-    await member.records()
+    using member = (await createGroupWithMember(target, 'share-batches'))[0]
+    await member.fetchUntilRecords()
     const batches: Record<string, readonly Acknowledgement[]> = {
       none: [],
       'no types': [[0, 0]],
@@ -225,26 +234,28 @@ const fetching: readonly RequestCase[] = [
       valid: [[1, 3, GAP, ACCEPT, RELEASE]],
       twice: [[2, 2, ACCEPT]],
     }
-    return await outcomes(batches, (acks) => member.acknowledge(acks))
+    return await runSteps(batches, (acks) => member.acknowledge(acks))
   }),
   requestCase(
     'ShareAcknowledge: records that the member does not hold',
     async (target) => {
-      using member = (await reader(target, 'share-not-held'))[0]
-      await member.records()
+      using member = (await createGroupWithMember(target, 'share-not-held'))[0]
+      await member.fetchUntilRecords()
       const batches = { held: [0, 0, ACCEPT], finished: [0, 0, ACCEPT], unwritten: [50, 60, ACCEPT] } as const
-      return await outcomes(batches, (batch) => member.acknowledge([batch]))
+      return await runSteps(batches, (batch) => member.acknowledge([batch]))
     },
     'a session knows only the records that it holds',
   ),
   requestCase('ShareAcknowledge: a group can forbid renewals', async (target) => {
-    using member = (await reader(target, 'share-strict', { 'share.renew.acknowledge.enable': 'false' }))[0]
-    await member.records()
+    using member = (
+      await createGroupWithMember(target, 'share-strict', { 'share.renew.acknowledge.enable': 'false' })
+    )[0]
+    await member.fetchUntilRecords()
     return await member.acknowledge([[0, 0, RENEW]], { isRenewAck: true })
   }),
   requestCase('ShareAcknowledge: invalid fields', async (target) => {
-    using member = (await reader(target, 'share-acks'))[0]
-    await member.records()
+    using member = (await createGroupWithMember(target, 'share-acks'))[0]
+    await member.fetchUntilRecords()
     const acks = [[0, 0, ACCEPT]] as const
     const requests = {
       'null group id': { groupId: null },
@@ -256,27 +267,30 @@ const fetching: readonly RequestCase[] = [
       close: { shareSessionEpoch: -1, topics: [] },
       'after the close': { shareSessionEpoch: 1 },
     }
-    return await outcomes(requests, (fields) => member.acknowledge(acks, fields))
+    return await runSteps(requests, (fields) => member.acknowledge(acks, fields))
   }),
 ]
 
-const operating: readonly RequestCase[] = [
+const adminCases: readonly RequestCase[] = [
   requestCase('AlterShareGroupOffsets: creates the group', async (target) => {
     const name = 'share-started'
-    const topicId = await filledTopic(target, name)
-    const altered = await alter(target, name, { [name]: { 0: 4 } })
+    const topicId = await createFilledTopic(target, name)
+    const altered = await alterOffsets(target, name, { [name]: { 0: 4 } })
     const { groups } = await target.connection.call(ListGroups, 5, { typesFilter: ['share'] })
     const before = [await described(target, name), await offsets(target, name, null)]
     using member = await ShareMember.open(target, name, topicId)
     await member.join(name)
-    const withMember = [await alter(target, name, { [name]: { 0: 0 } }), await remove(target, name, [name])]
+    const withMember = [
+      await alterOffsets(target, name, { [name]: { 0: 0 } }),
+      await deleteOffsets(target, name, [name]),
+    ]
     const listed = groups.find(({ groupId }) => groupId === name)?.groupState
-    return { altered, listed, before, withMember, records: await member.records() }
+    return { altered, listed, before, withMember, records: await member.fetchUntilRecords() }
   }),
   requestCase('AlterShareGroupOffsets: other partitions start at their first record', async (target) => {
     const name = 'share-partly'
-    using member = await ShareMember.open(target, name, await filledTopic(target, name, 2))
-    await alter(target, name, { [name]: { 1: 0 } })
+    using member = await ShareMember.open(target, name, await createFilledTopic(target, name, 2))
+    await alterOffsets(target, name, { [name]: { 1: 0 } })
     await member.join(name)
     const fetched = []
     for (let count = 0; count < 5; count++) fetched.push(...(await member.fetch()).acquired)
@@ -284,8 +298,8 @@ const operating: readonly RequestCase[] = [
   }),
   requestCase('AlterShareGroupOffsets: invalid fields', async (target) => {
     const name = 'share-altered'
-    await filledTopic(target, name)
-    const requests: Record<string, readonly [string, Starts]> = {
+    await createFilledTopic(target, name)
+    const requests: Record<string, readonly [string, StartOffsets]> = {
       'empty group id': ['', { [name]: { 0: 1 } }],
       'no topics': [name, {}],
       'no partitions': [name, { [name]: {} }],
@@ -293,26 +307,29 @@ const operating: readonly RequestCase[] = [
       'unknown partition': [name, { [name]: { 0: 3, 7: 1 } }],
       'offset -1': [name, { [name]: { 0: -1 } }],
     }
-    return await outcomes(requests, async ([groupId, starts]) => {
-      return [await alter(target, groupId, starts), await offsets(target, name, { [name]: [0] })]
+    return await runSteps(requests, async ([groupId, starts]) => {
+      return [await alterOffsets(target, groupId, starts), await offsets(target, name, { [name]: [0] })]
     })
   }),
   requestCase(
     'AlterShareGroupOffsets: offsets outside the log',
     async (target) => {
       const name = 'share-outside'
-      await filledTopic(target, name)
-      return await outcomes({ beyond: 100, negative: -5 }, async (offset) => {
-        return [await alter(target, name, { [name]: { 0: offset } }), await offsets(target, name, { [name]: [0] })]
+      await createFilledTopic(target, name)
+      return await runSteps({ beyond: 100, negative: -5 }, async (offset) => {
+        return [
+          await alterOffsets(target, name, { [name]: { 0: offset } }),
+          await offsets(target, name, { [name]: [0] }),
+        ]
       })
     },
     'a start offset beyond the end would skip future records',
   ),
   requestCase('DescribeShareGroupOffsets: unknown groups and topics', async (target) => {
     const name = 'share-positions'
-    await filledTopic(target, name)
-    await filledTopic(target, 'share-untouched')
-    await alter(target, name, { [name]: { 0: 1 } })
+    await createFilledTopic(target, name)
+    await createFilledTopic(target, 'share-untouched')
+    await alterOffsets(target, name, { [name]: { 0: 1 } })
     const requests: Record<string, readonly [string, Record<string, number[]> | null]> = {
       'empty group id': ['', null],
       'unknown group': ['share-absent', null],
@@ -320,13 +337,13 @@ const operating: readonly RequestCase[] = [
       'unknown topic': [name, { 'share-absent': [0] }],
       'unread topic': [name, { 'share-untouched': [0] }],
     }
-    return await outcomes(requests, ([groupId, topics]) => offsets(target, groupId, topics))
+    return await runSteps(requests, ([groupId, topics]) => offsets(target, groupId, topics))
   }),
   requestCase('DeleteShareGroupOffsets: unknown groups and topics', async (target) => {
     const name = 'share-removed'
-    await filledTopic(target, name)
-    await filledTopic(target, 'share-other')
-    await alter(target, name, { [name]: { 0: 1 } })
+    await createFilledTopic(target, name)
+    await createFilledTopic(target, 'share-other')
+    await alterOffsets(target, name, { [name]: { 0: 1 } })
     const requests: Record<string, readonly [string, readonly string[]]> = {
       'empty group id': ['', [name]],
       'unknown group': ['share-absent', [name]],
@@ -335,9 +352,9 @@ const operating: readonly RequestCase[] = [
       'unread topic': [name, ['share-other']],
       valid: [name, [name]],
     }
-    const removed = await outcomes(requests, ([groupId, topics]) => remove(target, groupId, topics))
+    const removed = await runSteps(requests, ([groupId, topics]) => deleteOffsets(target, groupId, topics))
     return [removed, await offsets(target, name, null)]
   }),
 ]
 
-export const shareCases: readonly RequestCase[] = [...membership, ...fetching, ...operating]
+export const shareCases: readonly RequestCase[] = [...membership, ...fetching, ...adminCases]

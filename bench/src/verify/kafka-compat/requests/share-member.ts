@@ -11,7 +11,7 @@ import {
   type ShareGroupHeartbeatRequest,
   type ShareGroupHeartbeatResponse,
 } from '@stratalog/kafka'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { RawConnection } from './raw-connection.ts'
 import type { RequestTarget } from './request-case.ts'
 
@@ -30,10 +30,10 @@ const GROUP_RESOURCE = 32
 
 /** Resolves when the group's coordinator serves requests. */
 export async function awaitCoordinator({ connection }: RequestTarget, groupId: string): Promise<void> {
-  await retried(async () => {
+  await withRetries(async () => {
     const { coordinators } = await connection.call(FindCoordinator, 4, { coordinatorKeys: [groupId] })
-    const left = await connection.call(ShareGroupHeartbeat, 1, { groupId, memberId: 'probe', memberEpoch: -1 })
-    const errorCode = coordinators[0]?.errorCode || left.errorCode
+    const leaveResponse = await connection.call(ShareGroupHeartbeat, 1, { groupId, memberId: 'probe', memberEpoch: -1 })
+    const errorCode = coordinators[0]?.errorCode || leaveResponse.errorCode
     if ([14, 15, 16].includes(errorCode)) throw new Error(`no coordinator: ${errorCode}`)
   })
 }
@@ -75,7 +75,7 @@ export class ShareMember implements Disposable {
 
   /** Resolves when the member has partitions of the topic. */
   async join(topic: string): Promise<void> {
-    await retried(async () => {
+    await withRetries(async () => {
       const { errorCode, assignment } = await this.heartbeat({ subscribedTopicNames: [topic] })
       if (!assignment?.topicPartitions.length) throw new Error(`no assignment: ${errorCode}`)
     })
@@ -98,15 +98,15 @@ export class ShareMember implements Disposable {
   }
 
   /** Fetches until a response has records. */
-  async records(fields: Draft<ShareFetchRequest> = {}): Promise<FetchOutcome['acquired']> {
-    return await retried(async () => {
+  async fetchUntilRecords(fields: Draft<ShareFetchRequest> = {}): Promise<FetchOutcome['acquired']> {
+    return await withRetries(async () => {
       const outcome = await this.fetch(fields)
       if (outcome.acquired.length === 0) throw new Error(`no records: ${JSON.stringify(outcome)}`)
       return outcome.acquired
     })
   }
 
-  /** @returns the error code of the request, then those of its partitions. */
+  /** Sends ShareAcknowledge. Returns the top-level error code, followed by the error code of each partition. */
   async acknowledge(acks: readonly Acknowledgement[], fields: Draft<ShareAcknowledgeRequest> = {}): Promise<number[]> {
     const request = { ...this.#request(acks), ...fields }
     const { errorCode, responses } = await this.#connection.call(ShareAcknowledge, 2, request)

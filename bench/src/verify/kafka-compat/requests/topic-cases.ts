@@ -1,4 +1,4 @@
-/** Metadata, and the administration of topics. */
+/** Comparison cases for Metadata requests and topic administration. */
 
 import {
   AlterConfigs,
@@ -11,7 +11,7 @@ import {
   Metadata,
   NO_UUID,
 } from '@stratalog/kafka'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { settingValueCases } from './setting-value-cases.ts'
 import { batchOf, createTopic, produce } from './topics.ts'
@@ -40,7 +40,7 @@ async function metadataOf({ connection }: RequestTarget, version: number, topics
     }))
 }
 
-async function created({ connection }: RequestTarget, topic: object, validateOnly = false) {
+async function tryCreateTopic({ connection }: RequestTarget, topic: object, validateOnly = false) {
   const topics = [{ numPartitions: 1, replicationFactor: 1, ...topic }]
   const response = await connection.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS, validateOnly })
   return response.topics.map(({ errorCode, numPartitions, replicationFactor }) => [
@@ -72,7 +72,7 @@ const metadata: readonly RequestCase[] = [
     async ({ connection }) => {
       const send = () => connection.call(Metadata, 9, { topics: [{ name: 'made' }], allowAutoTopicCreation: true })
       const first = (await send()).topics[0]?.errorCode
-      return retried(async () => {
+      return withRetries(async () => {
         const topic = (await send()).topics[0]
         if (topic?.errorCode !== 0) throw new Error(`still ${topic?.errorCode}`)
         return [first, topic.partitions.length]
@@ -85,7 +85,7 @@ const metadata: readonly RequestCase[] = [
 const creation: readonly RequestCase[] = [
   requestCase('CreateTopics: rejected requests', async (target) => {
     const setting = (name: string, value: string | null) => ({ name: 'refused', configs: [{ name, value }] })
-    const refused = [
+    const invalidTopics = [
       { name: TOPIC },
       { name: 'bad name' },
       { name: 'refused', numPartitions: 0 },
@@ -98,13 +98,13 @@ const creation: readonly RequestCase[] = [
       { name: 'refused', numPartitions: 2, assignments: [{ partitionIndex: 0, brokerIds: [1] }] },
     ]
     const outcomes = []
-    for (const topic of refused) outcomes.push((await created(target, topic))[0]?.[0])
+    for (const topic of invalidTopics) outcomes.push((await tryCreateTopic(target, topic))[0]?.[0])
     return outcomes
   }),
   requestCase('CreateTopics: defaults, and validate-only', async (target) => [
-    await created(target, { name: 'checked' }, true),
+    await tryCreateTopic(target, { name: 'checked' }, true),
     await metadataOf(target, 9, [{ name: 'checked' }]),
-    await created(target, { name: 'defaults', numPartitions: -1, replicationFactor: -1 }),
+    await tryCreateTopic(target, { name: 'defaults', numPartitions: -1, replicationFactor: -1 }),
   ]),
   requestCase('CreatePartitions: more, as many, fewer', async (target) => {
     const outcomes = []
@@ -135,12 +135,12 @@ const creation: readonly RequestCase[] = [
   }),
   requestCase('a topic that is named twice, or not at all', async ({ connection }) => {
     const twice = [{ name: TOPIC }, { name: TOPIC }]
-    const deleted = async (topics: readonly object[]) =>
+    const deleteTopics = async (topics: readonly object[]) =>
       (await connection.call(DeleteTopics, 6, { topics, timeoutMs: TIMEOUT_MS })).responses.map(
         ({ errorCode }) => errorCode,
       )
     const { topics } = await connection.call(Metadata, 12, { topics: twice, allowAutoTopicCreation: false })
-    return [await deleted(twice), await deleted([{ name: null }]), topics.length]
+    return [await deleteTopics(twice), await deleteTopics([{ name: null }]), topics.length]
   }),
   requestCase('DeleteRecords: up to an offset, to the end, beyond it', async (target) => {
     await createTopic(target, 'shortened')
@@ -183,16 +183,16 @@ const settings: readonly RequestCase[] = [
   }),
   requestCase('settings are changed one by one and all together', async ({ connection }) => {
     const resource = { resourceType: TOPIC_RESOURCE, resourceName: 'settings' }
-    const one = async (name: string, configOperation: number, value: string | null) => {
+    const alterOne = async (name: string, configOperation: number, value: string | null) => {
       const resources = [{ ...resource, configs: [{ name, configOperation, value }] }]
       return (await connection.call(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode
     }
     const resources = [{ ...resource, configs: [{ name: 'retention.ms', value: '3000' }] }]
     return [
-      await one('retention.ms', SET, '2000'),
-      await one('retention.ms', DELETE, null),
-      await one('no.such.setting', SET, '1'),
-      await one('retention.ms', SET, 'long'),
+      await alterOne('retention.ms', SET, '2000'),
+      await alterOne('retention.ms', DELETE, null),
+      await alterOne('no.such.setting', SET, '1'),
+      await alterOne('retention.ms', SET, 'long'),
       (await connection.call(AlterConfigs, 2, { resources })).responses[0]?.errorCode,
     ]
   }),

@@ -1,7 +1,7 @@
 /** Topics and records for the comparison of responses. */
 import { CreateTopics, ListOffsets, NO_UUID, Produce, type ProduceResponse } from '@stratalog/kafka'
 import { type BuildOptions, type CompressionName, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import type { RequestTarget } from './request-case.ts'
 
 const TIMEOUT_MS = 10_000
@@ -17,7 +17,7 @@ export async function createTopic(
   const topics = [{ name, numPartitions, replicationFactor: 1, configs: settings }]
   const [created] = (await connection.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics
   if (created?.errorCode !== 0) throw new Error(`${name}: ${created?.errorCode} ${created?.errorMessage}`)
-  await retried(async () => {
+  await withRetries(async () => {
     for (let partitionIndex = 0; partitionIndex < numPartitions; partitionIndex++) {
       const partitions = [{ partitionIndex, timestamp: -1 }]
       const listed = await connection.call(ListOffsets, 7, { replicaId: -1, topics: [{ name, partitions }] })
@@ -33,11 +33,14 @@ interface BatchOptions extends BuildOptions {
   readonly recordOf?: (number: number) => RecordInput
 }
 
-const KEYED = (number: number): RecordInput => ({ key: `key-${number}`, value: `value-${number}` })
+const keyedRecord = (number: number): RecordInput => ({ key: `key-${number}`, value: `value-${number}` })
 const FIRST_TIMESTAMP = 1_700_000_000_000
 
 /** Builds a batch of `count` records whose timestamps are one millisecond apart. */
-export function batchOf(count: number, { codec = 'none', recordOf = KEYED, ...build }: BatchOptions = {}): Buffer {
+export function batchOf(
+  count: number,
+  { codec = 'none', recordOf = keyedRecord, ...build }: BatchOptions = {},
+): Buffer {
   const builder = new RecordBatchBuilder({ codec })
   for (let number = 0; number < count; number++) {
     builder.append({ timestamp: FIRST_TIMESTAMP + number, ...recordOf(number) })

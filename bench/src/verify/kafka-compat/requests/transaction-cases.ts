@@ -13,7 +13,7 @@ import {
   Produce,
   TxnOffsetCommit,
 } from '@stratalog/kafka'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 import { batchOf, createTopic } from './topics.ts'
 
@@ -34,7 +34,7 @@ interface Identity {
 
 /** Returns the first response that is not a transient error. */
 async function retryTransient(attempt: () => Promise<number>): Promise<number> {
-  return await retried(async () => {
+  return await withRetries(async () => {
     const errorCode = await attempt()
     if (TRANSIENT_ERRORS.has(errorCode)) throw new Error(`refused with ${errorCode}`)
     return errorCode
@@ -65,8 +65,8 @@ class TransactionalProducer {
   }
 
   /** Sends InitProducerId and returns the error code. */
-  async init(known: Identity | null = null): Promise<number> {
-    const request = { transactionalId: this.#name, transactionTimeoutMs: 60_000, ...known }
+  async init(currentIdentity: Identity | null = null): Promise<number> {
+    const request = { transactionalId: this.#name, transactionTimeoutMs: 60_000, ...currentIdentity }
     return await retryTransient(async () => {
       const { errorCode, producerId, producerEpoch } = await this.#target.connection.call(InitProducerId, 5, request)
       if (errorCode === 0) this.identity = { producerId, producerEpoch }
@@ -86,7 +86,7 @@ class TransactionalProducer {
     })
   }
 
-  async add(identity = this.identity): Promise<number> {
+  async addPartition(identity = this.identity): Promise<number> {
     const request = {
       v3AndBelowTransactionalId: this.#name,
       v3AndBelowProducerId: identity.producerId,
@@ -121,7 +121,7 @@ class TransactionalProducer {
     })
   }
 
-  /** The timestamp of the record that ListOffsets finds, or -1. */
+  /** Returns the timestamp of the record that ListOffsets finds, or -1. */
   async find(timestamp: number, isolationLevel: number): Promise<number> {
     const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, timestamp }] }]
     const response = await this.#target.connection.call(ListOffsets, 7, { replicaId: -1, isolationLevel, topics })
@@ -135,22 +135,27 @@ class TransactionalProducer {
 }
 
 /** @param version the version of EndTxn */
-function endCase(version: number, first: boolean): RequestCase {
-  const outcome = first ? 'commit' : 'abort'
+function endCase(version: number, isCommit: boolean): RequestCase {
+  const outcome = isCommit ? 'commit' : 'abort'
   return requestCase(`EndTxn ${version}: ${outcome}, then both again`, async (target) => {
     const producer = await TransactionalProducer.start(target, `end-${version}-${outcome}`)
     const { identity } = producer
-    if (version < 5) await producer.add()
+    if (version < 5) await producer.addPartition()
     const written = await producer.write(version < 5 ? 9 : 12)
-    const ended = await producer.end(version, first)
-    return [written, ended, await producer.end(version, first, identity), await producer.end(version, !first, identity)]
+    const ended = await producer.end(version, isCommit)
+    return [
+      written,
+      ended,
+      await producer.end(version, isCommit, identity),
+      await producer.end(version, !isCommit, identity),
+    ]
   })
 }
 
 type IdentityRequest = (producer: TransactionalProducer, identity: Identity) => Promise<unknown>
 
 const IDENTITY_REQUESTS: Readonly<Record<string, IdentityRequest>> = {
-  AddPartitionsToTxn: (producer, identity) => producer.add(identity),
+  AddPartitionsToTxn: (producer, identity) => producer.addPartition(identity),
   AddOffsetsToTxn: (producer, identity) => producer.addGroup(identity),
   'Produce 9': (producer, identity) => producer.write(9, identity),
   'Produce 12': (producer, identity) => producer.write(12, identity),
@@ -207,7 +212,7 @@ function searchCase(committed: boolean): RequestCase {
       await producer.write(12)
       const open = await search()
       await producer.end(5, committed)
-      await retried(async () => {
+      await withRetries(async () => {
         if ((await producer.find(0, 1)) < 0) throw new Error('the transaction is still open')
       })
       return [open, await search()]
@@ -234,7 +239,7 @@ export const transactionCases: readonly RequestCase[] = [
     requestCase(`Produce ${version}: another client has taken over`, async (target) => {
       const producer = await TransactionalProducer.start(target, `taken-over-${version}`)
       const { identity } = producer
-      if (version < 12) await producer.add()
+      if (version < 12) await producer.addPartition()
       await producer.write(version)
       const started = await producer.init()
       const ended = await producer.end(version < 12 ? 3 : 5, true, identity)
@@ -246,7 +251,7 @@ export const transactionCases: readonly RequestCase[] = [
     const { identity } = producer
     const written = await producer.write(9)
     await producer.init()
-    return [written, await producer.add(identity), await producer.add()]
+    return [written, await producer.addPartition(identity), await producer.addPartition()]
   }),
   requestCase('TxnOffsetCommit: the group is added explicitly, or implicitly from version 5', async (target) => {
     const producer = await TransactionalProducer.start(target, 'offsets')
@@ -255,9 +260,9 @@ export const transactionCases: readonly RequestCase[] = [
       return found.coordinators[0]!.errorCode
     })
     const refused = await producer.commitOffset(3)
-    const older = [await producer.addGroup(), await producer.commitOffset(3), await producer.end(3, true)]
+    const beforeKip890 = [await producer.addGroup(), await producer.commitOffset(3), await producer.end(3, true)]
     await producer.init()
-    return [refused, older, await producer.commitOffset(5), await producer.end(5, true)]
+    return [refused, beforeKip890, await producer.commitOffset(5), await producer.end(5, true)]
   }),
   requestCase('InitProducerId: with the epoch that the client has, again, and with an older one', async (target) => {
     const producer = await TransactionalProducer.start(target, 'renewed')

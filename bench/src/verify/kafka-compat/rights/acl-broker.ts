@@ -18,7 +18,7 @@ import {
   SaslHandshake,
 } from '@stratalog/kafka'
 import { ACL_OPERATIONS, ACL_PERMISSIONS, PATTERN_TYPES, RESOURCE_TYPES } from '@stratalog/proto'
-import { retried } from '../../../retried.ts'
+import { withRetries } from '../../../retried.ts'
 import { EVERY_ACL } from '../requests/acl-filter.ts'
 import { RawConnection } from '../requests/raw-connection.ts'
 
@@ -48,7 +48,7 @@ export class AclBroker implements KafkaTarget, Disposable {
   static async connect(address: string): Promise<AclBroker> {
     const broker = new AclBroker(address, await openAs(ADMIN, address), await openAs(USER, address))
     await broker.#admin.call(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [GROUP] })
-    await retried(async () => {
+    await withRetries(async () => {
       const { errorCode } = await broker.#admin.call(InitProducerId, 4, { transactionalId: null })
       if (errorCode !== KAFKA_ERRORS.NONE) throw new Error(`there are no producer ids yet: error ${errorCode}`)
     })
@@ -85,13 +85,13 @@ export class AclBroker implements KafkaTarget, Disposable {
     const { results } = await this.#admin.call(CreateAcls, 3, { creations: acls })
     const rejected = results.find(({ errorCode }) => errorCode !== KAFKA_ERRORS.NONE)
     if (rejected !== undefined) throw new Error(`an ACL was rejected: ${rejected.errorMessage}`)
-    const wanted = [...new Set(acls.map(textOf))].sort().join()
-    await retried(async () => {
+    const expected = [...new Set(acls.map(textOf))].sort().join()
+    await withRetries(async () => {
       const { resources } = await this.#admin.call(DescribeAcls, 3, EVERY_ACL)
-      const known = resources.flatMap(({ patternType: resourcePatternType, acls: own, ...resource }) => {
-        return own.map((acl) => textOf({ resourcePatternType, ...resource, ...acl }))
+      const known = resources.flatMap(({ patternType: resourcePatternType, acls: resourceAcls, ...resource }) => {
+        return resourceAcls.map((acl) => textOf({ resourcePatternType, ...resource, ...acl }))
       })
-      if (known.sort().join() !== wanted) throw new Error(`the ACLs are ${known}, not ${wanted}`)
+      if (known.sort().join() !== expected) throw new Error(`the ACLs are ${known}, not ${expected}`)
     })
   }
 
@@ -99,7 +99,7 @@ export class AclBroker implements KafkaTarget, Disposable {
   async createTopics(names: readonly string[]): Promise<void> {
     const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }))
     await this.#admin.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })
-    await retried(async () => {
+    await withRetries(async () => {
       const response = await this.#admin.call(Metadata, 12, { topics: names.map((name) => ({ name })) })
       const missing = response.topics.find(({ errorCode }) => errorCode !== KAFKA_ERRORS.NONE)
       if (missing !== undefined) throw new Error(`topic ${missing.name} has error ${missing.errorCode}`)
@@ -112,7 +112,7 @@ export class AclBroker implements KafkaTarget, Disposable {
     const topic = { name: TOPIC, numPartitions: 1, replicationFactor: 1 }
     const [created] = (await this.#admin.call(CreateTopics, 7, { topics: [topic], timeoutMs: TIMEOUT_MS })).topics
     const newId = created?.errorCode === KAFKA_ERRORS.NONE ? created.topicId : null
-    await retried(async () => {
+    await withRetries(async () => {
       const { topics } = await this.#admin.call(Metadata, 12, { topics: null })
       const known = topics.find(({ name }) => name === TOPIC)
       const hasLeader =
@@ -123,7 +123,7 @@ export class AclBroker implements KafkaTarget, Disposable {
     })
     const partitions = [{ partitionIndex: 0, committedOffset: 0 }]
     const commit = { groupId: GROUP, topics: [{ name: TOPIC, partitions }] }
-    await retried(async () => {
+    await withRetries(async () => {
       const { topics } = await this.#admin.call(OffsetCommit, 8, commit)
       const errorCode = topics[0]?.partitions[0]?.errorCode
       if (errorCode !== KAFKA_ERRORS.NONE) throw new Error(`an offset is not committed: error ${errorCode}`)

@@ -14,7 +14,10 @@ const PASSWORD = USERS[USER]!
 const TOKEN_BYTES_MAX = 512 * 1024
 
 const EXCHANGES: Readonly<Record<string, Exchange>> = {
-  'the right password': async (connection) => [...(await authenticatePlain(connection)), await versions(connection)],
+  'the right password': async (connection) => [
+    ...(await authenticatePlain(connection)),
+    await sendApiVersions(connection),
+  ],
   'a wrong password': async (connection) => [
     ...(await authenticatePlain(connection, 'wrong')),
     await connection.outcome(),
@@ -38,17 +41,20 @@ const EXCHANGES: Readonly<Record<string, Exchange>> = {
   'a second handshake': async (connection) => [
     ...(await authenticatePlain(connection)),
     await handshake(connection),
-    await versions(connection),
+    await sendApiVersions(connection),
   ],
-  'ApiVersions once': async (connection) => [await versions(connection), ...(await authenticatePlain(connection))],
-  'ApiVersions twice': async (connection) => [await versions(connection), await versions(connection)],
-  'a request before authentication': async (connection) => [await metadata(connection)],
-  // Kafka answers the Metadata request with no topics, so that response is ignored. Neither broker may serve anything
-  // after it.
+  'ApiVersions once': async (connection) => [
+    await sendApiVersions(connection),
+    ...(await authenticatePlain(connection)),
+  ],
+  'ApiVersions twice': async (connection) => [await sendApiVersions(connection), await sendApiVersions(connection)],
+  'a request before authentication': async (connection) => [await sendMetadata(connection)],
+  // Kafka responds to the Metadata request with no topics, so that response is ignored. Neither broker may serve any
+  // later request.
   'a request during authentication': async (connection) => {
     const errorCode = await handshake(connection)
-    await metadata(connection)
-    return [errorCode, await versions(connection)]
+    await sendMetadata(connection)
+    return [errorCode, await sendApiVersions(connection)]
   },
   'SaslAuthenticate without a handshake': async (connection) => [await authenticate(connection, `\0${USER}\0x`)],
   'a token of more than 512 KiB': async (connection) => [
@@ -58,7 +64,7 @@ const EXCHANGES: Readonly<Record<string, Exchange>> = {
   'bare messages after a handshake of version 0': async (connection) => [
     await handshake(connection, 'PLAIN', 0),
     await bareMessage(connection, `\0${USER}\0${PASSWORD}`),
-    await versions(connection),
+    await sendApiVersions(connection),
   ],
   'a wrong password in a bare message': async (connection) => [
     await handshake(connection, 'PLAIN', 0),
@@ -72,8 +78,8 @@ export async function compareAuthentication(
   report: Report,
   isChosen: (name: string) => boolean,
 ): Promise<void> {
-  for (const [what, exchange] of Object.entries(EXCHANGES)) {
-    const name = `rights: login, ${what}`
+  for (const [exchangeName, exchange] of Object.entries(EXCHANGES)) {
+    const name = `rights: login, ${exchangeName}`
     if (!isChosen(name)) continue
     await report.check(name, async () => {
       const [expected, found] = await Promise.all(addresses.map((address) => transcriptOf(address, exchange)))
@@ -96,11 +102,11 @@ async function authenticatePlain(
 }
 
 function handshake(connection: RawConnection, mechanism = 'PLAIN', version = 1): Promise<unknown> {
-  return unlessClosed(async () => (await connection.call(SaslHandshake, version, { mechanism })).errorCode)
+  return resultOrClosed(async () => (await connection.call(SaslHandshake, version, { mechanism })).errorCode)
 }
 
 function authenticate(connection: RawConnection, message: string): Promise<unknown> {
-  return unlessClosed(async () => {
+  return resultOrClosed(async () => {
     const response = await connection.call(SaslAuthenticate, 2, { authBytes: Buffer.from(message) })
     return { code: response.errorCode, text: response.errorMessage || null, lifetimeMs: response.sessionLifetimeMs }
   })
@@ -111,14 +117,15 @@ function codeOf(response: unknown): unknown {
   return typeof response === 'object' && response !== null && 'code' in response ? response.code : response
 }
 
-function versions(connection: RawConnection): Promise<unknown> {
-  return unlessClosed(async () => (await connection.call(ApiVersions, 0, {})).errorCode)
+function sendApiVersions(connection: RawConnection): Promise<unknown> {
+  return resultOrClosed(async () => (await connection.call(ApiVersions, 0, {})).errorCode)
 }
 
-function metadata(connection: RawConnection): Promise<unknown> {
-  return unlessClosed(async () => (await connection.call(Metadata, 9, { topics: [] })).topics.length)
+function sendMetadata(connection: RawConnection): Promise<unknown> {
+  return resultOrClosed(async () => (await connection.call(Metadata, 9, { topics: [] })).topics.length)
 }
 
+/** Sends a SASL message with only a size prefix, as clients do after a version 0 handshake. */
 async function bareMessage(connection: RawConnection, text: string): Promise<string> {
   const size = Buffer.alloc(4)
   size.writeInt32BE(Buffer.byteLength(text))
@@ -126,7 +133,7 @@ async function bareMessage(connection: RawConnection, text: string): Promise<str
   return await connection.outcome()
 }
 
-async function unlessClosed(send: () => Promise<unknown>): Promise<unknown> {
+async function resultOrClosed(send: () => Promise<unknown>): Promise<unknown> {
   try {
     return await send()
   } catch (error) {

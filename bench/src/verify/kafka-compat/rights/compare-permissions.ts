@@ -9,25 +9,26 @@ import { KAFKA_ERRORS } from '@stratalog/kafka'
 import type { Report } from '../report.ts'
 import { AclBroker } from './acl-broker.ts'
 
-/** The page that has a row for each deliberate difference. */
-const PAGE = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
-const NOT_BEGUN = 'the coordinator is queried immediately, and does not know the producer'
-const NO_FOLLOWERS = 'ClusterAction allows neither'
-const TOPIC_FIRST = 'topics are authorized before the group is looked up'
+/** The documentation page that lists each deliberate difference from Kafka. */
+const KAFKA_DOC_PATH = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
+const UNKNOWN_PRODUCER_DIFFERENCE = 'the coordinator is queried immediately, and does not know the producer'
+const CLUSTER_ACTION_DIFFERENCE = 'ClusterAction allows neither'
+const AUTHORIZATION_ORDER_DIFFERENCE = 'topics are authorized before the group is looked up'
 /** The phrase in docs/kafka.md that documents each difference, by check name. */
 const DIFFERENCES: Readonly<Record<string, string>> = {
-  'rights: Produce, in a transaction': NOT_BEGUN,
-  'rights: InitProducerId, with a transactional id': NOT_BEGUN,
-  'rights: TxnOffsetCommit': NOT_BEGUN,
-  'rights: FindCoordinator, transactional id': NOT_BEGUN,
+  'rights: Produce, in a transaction': UNKNOWN_PRODUCER_DIFFERENCE,
+  'rights: InitProducerId, with a transactional id': UNKNOWN_PRODUCER_DIFFERENCE,
+  'rights: TxnOffsetCommit': UNKNOWN_PRODUCER_DIFFERENCE,
+  'rights: FindCoordinator, transactional id': UNKNOWN_PRODUCER_DIFFERENCE,
   'rights: WriteTxnMarkers': 'Alter on the cluster lets operators abort, ClusterAction does not',
-  'rights: Fetch, as a follower': NO_FOLLOWERS,
-  'rights: AlterShareGroupOffsets': TOPIC_FIRST,
-  'rights: DeleteShareGroupOffsets': TOPIC_FIRST,
-  'rights: OffsetForLeaderEpoch': NO_FOLLOWERS,
+  'rights: Fetch, as a follower': CLUSTER_ACTION_DIFFERENCE,
+  'rights: AlterShareGroupOffsets': AUTHORIZATION_ORDER_DIFFERENCE,
+  'rights: DeleteShareGroupOffsets': AUTHORIZATION_ORDER_DIFFERENCE,
+  'rights: OffsetForLeaderEpoch': CLUSTER_ACTION_DIFFERENCE,
   'rights: Metadata, with auto-creation': 'the topic is created before the response is sent',
 }
 
+/** One kind of Kafka request, with the permissions that it needs. */
 type Row = (typeof KAFKA_ROWS)[number]
 
 /** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the {@link USERS}. */
@@ -37,15 +38,15 @@ export async function comparePermissions(
   isChosen: (name: string) => boolean,
 ): Promise<void> {
   const rows = KAFKA_ROWS.filter((row) => isChosen(nameOf(row)))
-  const page = await readFile(PAGE, 'utf8')
+  const page = await readFile(KAFKA_DOC_PATH, 'utf8')
   using kafka = await AclBroker.connect(addresses[0])
   using stratalog = await AclBroker.connect(addresses[1])
   const differences = new Map(rows.map((row) => [row, [] as string[]]))
-  for (const [granted, concerned] of grantsFor(rows)) {
+  for (const [granted, rowsToTest] of grantsFor(rows)) {
     const [expected = [], found = []] = await Promise.all(
-      [kafka, stratalog].map((broker) => outcomesOf(broker, concerned, granted)),
+      [kafka, stratalog].map((broker) => outcomesOf(broker, rowsToTest, granted)),
     )
-    for (const [index, row] of concerned.entries()) {
+    for (const [index, row] of rowsToTest.entries()) {
       if (expected[index] === found[index]) continue
       const permissions = granted.join(', ') || 'nothing'
       differences.get(row)?.push(`${permissions}: Kafka ${expected[index]}, Stratalog ${found[index]}`)
@@ -67,18 +68,18 @@ function nameOf({ request, remark }: Row): string {
 
 /** The permission sets to test: none, each one alone, and the combinations that some requests need. */
 function grantsFor(rows: readonly Row[]): [readonly RightName[], readonly Row[]][] {
-  const several = new Map<string, [readonly RightName[], Row[]]>()
+  const combinations = new Map<string, [readonly RightName[], Row[]]>()
   for (const row of rows) {
     const granted = row.needs.flatMap(({ anyOf }) => anyOf.slice(0, 1))
     if (granted.length < 2) continue
-    const known = several.get(granted.join()) ?? [granted, []]
-    several.set(granted.join(), known)
+    const known = combinations.get(granted.join()) ?? [granted, []]
+    combinations.set(granted.join(), known)
     known[1].push(row)
   }
   return [
     [[], rows],
     ...RIGHTS.map((permission): [RightName[], readonly Row[]] => [[permission], rows]),
-    ...several.values(),
+    ...combinations.values(),
   ]
 }
 

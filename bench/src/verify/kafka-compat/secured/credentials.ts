@@ -11,7 +11,7 @@ export interface Credentials {
   readonly user: string
   /** The password, or the token for OAUTHBEARER. */
   readonly password: string
-  /** The CA to trust. */
+  /** The CA to trust: `security` (the default) is the cluster's own, and `foreign` is an unrelated one. */
   readonly authority?: 'security' | 'foreign'
 }
 

@@ -20,7 +20,7 @@ export interface SecuredClient {
   readonly target?: (brokers: string) => string
   /** The client authenticates as the administrator, with the `client.properties` that `security init` wrote. */
   readonly isAdmin?: true
-  /** Patterns for this client's error messages, where those in {@link REASONS} do not match. */
+  /** Patterns for this client's error messages, where those in {@link REJECTION_PATTERNS} do not match. */
   readonly reasons?: Partial<Readonly<Record<Rejection, RegExp>>>
 }
 
@@ -29,20 +29,20 @@ export const PASSWORD = 'a=b,c ü'
 /** {@link USER} is not authorized for this topic or for ORDERS_TOPIC. */
 const PRIVATE_TOPIC = 'private'
 const ORDERS_TOPIC = 'orders'
-const LAST_ORDER = /order-99 99 cents/
+const LAST_ORDER_PATTERN = /order-99 99 cents/
 /** Maximum time for a client to report an error on a busy machine. */
 const RESPONSE_TIMEOUT_MS = 120_000
 /** Token lifetime, longer than all client checks together. */
-const TOKEN_MS = 3_600_000
+const TOKEN_LIFETIME_MS = 3_600_000
 
-const REASONS = {
+const REJECTION_PATTERNS = {
   'a wrong password': /Invalid username or password|token's signature is invalid/,
   'a foreign authority': /certificat(e|ion path)/i,
   'a wrong host name': /host ?name|altname|alternative DNS name|valid for/i,
   'no right to the topic': /topic.?authorization.?failed|not authorized|has no right/i,
 } as const
-type Rejection = keyof typeof REASONS
-const REJECTIONS = Object.keys(REASONS) as Rejection[]
+type Rejection = keyof typeof REJECTION_PATTERNS
+const REJECTIONS = Object.keys(REJECTION_PATTERNS) as Rejection[]
 
 const CLIENTS: readonly SecuredClient[] = [
   { name: 'kafka-clients 4.4.0', mechanism: 'SCRAM-SHA-512', isAdmin: true },
@@ -69,7 +69,7 @@ const CLIENTS: readonly SecuredClient[] = [
     reasons: { 'no right to the topic': /Unknown Topic Or Partition/ },
   },
   { name: 'stratalog', mechanism: 'Basic', prepare: async () => stratalogProgram() },
-  { name: 'grpcio', mechanism: 'Basic', prepare: pythonGrpcProgram, target: firstOf, isAdmin: true },
+  { name: 'grpcio', mechanism: 'Basic', prepare: pythonGrpcProgram, target: firstBroker, isAdmin: true },
   { name: 'grpc-go', mechanism: 'Basic', prepare: goGrpcProgram, target: (brokers) => brokers, isAdmin: true },
 ]
 
@@ -111,12 +111,12 @@ async function checkWriteAndRead(
   program: ClientProgram,
 ): Promise<void> {
   const admin = await cluster.admin()
-  const login =
+  const credentials =
     client.isAdmin === true ? { mechanism: client.mechanism, ...admin.auth } : credentialsOf(cluster, client)
-  const env = { ...program.env, ...(await environmentOf(cluster, login)) }
+  const env = { ...program.env, ...(await environmentOf(cluster, credentials)) }
   if (client.target !== undefined) {
     const command = [...program.command, client.target(cluster.addresses())]
-    await runUntil({ command, env, expected: LAST_ORDER, timeoutMs: RESPONSE_TIMEOUT_MS })
+    await runUntil({ command, env, expected: LAST_ORDER_PATTERN, timeoutMs: RESPONSE_TIMEOUT_MS })
   } else await checkRoundTrip({ ...program, env }, admin)
 }
 
@@ -130,7 +130,8 @@ async function checkRejection(
   const validCredentials = credentialsOf(cluster, client)
   const wrongCredentials: Partial<Record<Rejection, Partial<Credentials>>> = {
     'a wrong password': {
-      password: validCredentials.mechanism === 'OAUTHBEARER' ? new TokenIssuer().tokenFor(USER, TOKEN_MS) : 'wrong',
+      password:
+        validCredentials.mechanism === 'OAUTHBEARER' ? new TokenIssuer().tokenFor(USER, TOKEN_LIFETIME_MS) : 'wrong',
     },
     'a foreign authority': { authority: 'foreign' },
   }
@@ -143,7 +144,7 @@ async function checkRejection(
   try {
     const args = client.target === undefined ? ['write', brokers, PRIVATE_TOPIC, '1'] : [client.target(brokers)]
     const command = [...program.command, ...args]
-    const expected = client.reasons?.[rejection] ?? REASONS[rejection]
+    const expected = client.reasons?.[rejection] ?? REJECTION_PATTERNS[rejection]
     const { tookMs, text } = await runUntil({ command, env, expected, timeoutMs: RESPONSE_TIMEOUT_MS })
     report.passed(name, `${(tookMs / 1000).toFixed(1)} s: ${text}`)
   } catch (error) {
@@ -152,10 +153,14 @@ async function checkRejection(
 }
 
 /** Returns the first broker, because gRPC for Python compares the certificate with the whole target string. */
-function firstOf(brokers: string): string {
+function firstBroker(brokers: string): string {
   return brokers.split(',')[0]!
 }
 
 export function credentialsOf({ tokens }: SecuredCluster, { mechanism }: SecuredClient): Credentials {
-  return { mechanism, user: USER, password: mechanism === 'OAUTHBEARER' ? tokens.tokenFor(USER, TOKEN_MS) : PASSWORD }
+  return {
+    mechanism,
+    user: USER,
+    password: mechanism === 'OAUTHBEARER' ? tokens.tokenFor(USER, TOKEN_LIFETIME_MS) : PASSWORD,
+  }
 }

@@ -30,7 +30,7 @@ export async function runUntil({ command, env, expected, timeoutMs }: Expectatio
   process.once('exit', kill)
   let text = ''
   let printed: Printed | null = null
-  const take = (chunk: string): void => {
+  const onOutput = (chunk: string): void => {
     text += chunk
     const found = printed === null ? expected.exec(text) : null
     if (found === null) return
@@ -38,7 +38,7 @@ export async function runUntil({ command, env, expected, timeoutMs }: Expectatio
     printed = { tookMs: performance.now() - startedMs, text: line.slice(0, TEXT_CHARACTERS_MAX) }
     child.kill('SIGTERM')
   }
-  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', take)
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', onOutput)
   const timer = setTimeout(kill, timeoutMs)
   const [status] = (await once(child, 'close')) as [number | null]
   clearTimeout(timer)

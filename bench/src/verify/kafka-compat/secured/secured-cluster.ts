@@ -14,7 +14,7 @@ const COMMAND = [process.execPath, fileURLToPath(new URL('../../../../../deploy/
 const BROKER_IDS = [1, 2, 3]
 /** The only host in the brokers' certificates. */
 const HOST = '127.0.0.1'
-const STOP_MS = 20_000
+const STOP_TIMEOUT_MS = 20_000
 
 export class SecuredCluster implements AsyncDisposable {
   readonly tokens = new TokenIssuer()
@@ -75,7 +75,7 @@ export class SecuredCluster implements AsyncDisposable {
     const running = this.#brokers.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
     const ended = Promise.all(running.map((broker) => once(broker, 'exit')))
     for (const broker of running) broker.kill('SIGTERM')
-    const timer = setTimeout(this.#kill, STOP_MS)
+    const timer = setTimeout(this.#kill, STOP_TIMEOUT_MS)
     await ended
     clearTimeout(timer)
     await rm(this.#directory, { recursive: true, force: true })

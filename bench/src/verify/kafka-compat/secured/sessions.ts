@@ -15,7 +15,7 @@ const TIMEOUT_MS = 900_000
 const PREFIX = 'sessions-'
 /**
  * The programs cannot pause, so a byte rate quota makes their writes last for SESSION_COUNT sessions. The record count
- * assumes at least 90 bytes per record, and that the first ten seconds of quota can be used at once.
+ * assumes at least 90 bytes per record, and that the first ten seconds of quota can be used in an initial burst.
  */
 const BYTES_PER_SECOND = 600
 const RECORD_COUNT = 1_400

@@ -5,24 +5,25 @@ import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { type Mutant, plant } from './mutant.ts'
 import { TRANSACTION_MUTANTS } from './transaction-mutants.ts'
 
-const POWER: { readonly faults: readonly BrokerFaultKind[] } = {
+// The constants below are `focus` values: simulation options that make a mutant's bug more likely to occur.
+const POWER_LOSSES: { readonly faults: readonly BrokerFaultKind[] } = {
   faults: ['power-loss', 'power-loss-all', 'kill', 'isolate', 'transfer'],
 }
-const DAMAGE: { readonly faults: readonly BrokerFaultKind[] } = {
+const TRUNCATED_FILES: { readonly faults: readonly BrokerFaultKind[] } = {
   faults: ['cut-file', 'cut-file', 'kill', 'power-loss', 'isolate', 'transfer'],
 }
-const LEADERS: { readonly faults: readonly BrokerFaultKind[] } = {
+const LEADER_CHANGES: { readonly faults: readonly BrokerFaultKind[] } = {
   faults: ['isolate', 'halves', 'kill', 'transfer', 'one-way', 'stall'],
 }
 
-const CUTS: { readonly faults: readonly BrokerFaultKind[] } = {
+const ISOLATION_AND_CRASHES: { readonly faults: readonly BrokerFaultKind[] } = {
   faults: ['isolate', 'halves', 'kill', 'kill', 'power-loss', 'power-loss-all'],
 }
 const WIPES: { readonly faults: readonly BrokerFaultKind[] } = {
   faults: ['wipe', 'wipe', 'isolate', 'kill', 'halves'],
 }
-const SLOW_DISK = { syncMaxMs: 150, slowReads: 0 }
-const STORES: Mutant['focus'] = { faults: ['failing-store', 'failing-store', 'kill', 'power-loss', 'isolate'] }
+const SLOW_DISK = { syncMaxMs: 150, slowReadRate: 0 }
+const FAILING_STORES: Mutant['focus'] = { faults: ['failing-store', 'failing-store', 'kill', 'power-loss', 'isolate'] }
 const FULL_DISKS: Mutant['focus'] = { faults: ['full-disk', 'full-disk', 'isolate', 'transfer', 'kill'] }
 /** Enough busy partitions that syncs are shared while the disk hangs. */
 const HANGING_DISKS: Mutant['focus'] = {
@@ -98,7 +99,7 @@ export const MUTANTS: readonly Mutant[] = [
         replace: 'if (latest === null) return null',
       },
     ],
-    focus: { ...CUTS, disk: SLOW_DISK, faultEveryMs: 1000 },
+    focus: { ...ISOLATION_AND_CRASHES, disk: SLOW_DISK, faultEveryMs: 1000 },
   },
   plant(
     'counts-what-was-written-beside-the-sync',
@@ -172,7 +173,7 @@ export const MUTANTS: readonly Mutant[] = [
     'log/log-recovery.ts',
     '    if (fault !== null) return fault\n',
     "    if (fault !== null && !fault.startsWith('CRC')) return fault\n",
-    { ...POWER, disk: SLOW_DISK, produceEveryMs: 40, recordsMax: 3, valueBytesMax: 6000 },
+    { ...POWER_LOSSES, disk: SLOW_DISK, produceEveryMs: 40, recordsMax: 3, valueBytesMax: 6000 },
   ),
   plant(
     'cuts-to-the-stored-commit-at-start',
@@ -180,7 +181,7 @@ export const MUTANTS: readonly Mutant[] = [
     'replication/raft-group-state.ts',
     'else if (stored !== null) checkNothingLost(log, stored)',
     'else if (stored !== null) await log.truncateTo(endOffsetAt(Math.max(stored.hardState?.commit ?? 0, log.logStartOffset)))',
-    POWER,
+    POWER_LOSSES,
   ),
   {
     name: 'a-log-that-lost-its-end-goes-on',
@@ -188,7 +189,7 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'log/log-recovery.ts',
-        find: 'if (endOffset < flushedEndOffset || stop.position < sizeBytes) {',
+        find: 'if (endOffset < flushedEndOffset || scanEnd.position < sizeBytes) {',
         replace: 'if (endOffset < 0) {',
       },
       {
@@ -202,7 +203,7 @@ export const MUTANTS: readonly Mutant[] = [
         replace: '  if (flushedEnd >= 0) return\n',
       },
     ],
-    focus: DAMAGE,
+    focus: TRUNCATED_FILES,
   },
   {
     name: 'shows-followers-what-is-not-on-disk',
@@ -241,7 +242,7 @@ export const MUTANTS: readonly Mutant[] = [
     'partition/append-path.ts',
     "      if (producer !== null && producers.check(producer).kind !== 'new') return false\n",
     '',
-    LEADERS,
+    LEADER_CHANGES,
   ),
   plant(
     'freed-while-sent',
@@ -257,14 +258,14 @@ export const MUTANTS: readonly Mutant[] = [
     'partition/partition.ts',
     'this.#producers.onAppended(entry)',
     'void this.#producers',
-    LEADERS,
+    LEADER_CHANGES,
   ),
   plant(
     'dedupe-state-not-read-back',
     'KAFKA-5456',
     'partition/producer-state-updater.ts',
-    '    this.#update(header)\n    this.state.noteDurable(header.lastOffset + 1)\n',
-    '    this.state.noteDurable(header.lastOffset + 1)\n    if (header.control && header.lastOffset >= this.state.endOffset) this.state.advanceTo(header.lastOffset + 1)\n',
+    '    this.#update(header)\n    this.state.markDurable(header.lastOffset + 1)\n',
+    '    this.state.markDurable(header.lastOffset + 1)\n    if (header.control && header.lastOffset >= this.state.endOffset) this.state.advanceTo(header.lastOffset + 1)\n',
     { faults: ['kill', 'power-loss', 'power-loss-all'] },
   ),
   plant(
@@ -273,7 +274,7 @@ export const MUTANTS: readonly Mutant[] = [
     'log/log-truncation.ts',
     '  core.epochs.truncateTo(endOffset)\n',
     '',
-    LEADERS,
+    LEADER_CHANGES,
   ),
   plant(
     'follows-metadata-that-is-not-committed',
@@ -317,7 +318,7 @@ export const MUTANTS: readonly Mutant[] = [
     'storage/recovering-store.ts',
     '        if (this.#failure !== null) await this.#reopen()\n',
     '',
-    STORES,
+    FAILING_STORES,
   ),
   plant(
     'takes-what-a-full-disk-refused-for-stored',

@@ -1,4 +1,4 @@
-/** A mutant of the broker; its file paths are relative to `broker/src`. */
+/** A mutant: a deliberate bug in the broker, for mutation testing. Its file paths are relative to `broker/src`. */
 import type { BrokerSimOptions, PlantedBug } from '@stratalog/broker/simulation'
 
 export { plant } from '@stratalog/broker/simulation'

@@ -1,14 +1,14 @@
-/** Mutants of the transaction state of partitions. */
+/** Mutants (deliberate bugs for mutation testing) in the transaction state of partitions. */
 import { type Mutant, plant } from './mutant.ts'
 
-const TRANSACTIONS: Mutant['focus'] = {
+const TRANSACTION_FOCUS: Mutant['focus'] = {
   transactionEveryMs: 50,
   faults: ['isolate', 'halves', 'kill', 'restart', 'transfer', 'power-loss'],
   faultEveryMs: 1000,
 }
 
-const COMPACTED: Mutant['focus'] = {
-  ...TRANSACTIONS,
+const COMPACTION_FOCUS: Mutant['focus'] = {
+  ...TRANSACTION_FOCUS,
   compactedPartitionCount: 3,
   brokerCount: 4,
   faults: ['isolate', 'transfer', 'kill', 'move', 'move', 'one-way'],
@@ -21,7 +21,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'log/log-transactions.ts',
     '      if (markerOffset >= endOffset) stable = Math.min(stable, firstOffset)\n',
     '',
-    TRANSACTIONS,
+    TRANSACTION_FOCUS,
   ),
   plant(
     'stable-offset-passes-an-open-transaction',
@@ -29,7 +29,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'log/log-transactions.ts',
     '      stable = Math.min(stable, firstOffset)\n      break\n',
     '      break\n',
-    TRANSACTIONS,
+    TRANSACTION_FOCUS,
   ),
   plant(
     'a-late-marker-ends-the-next-transaction',
@@ -37,7 +37,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'partition/transaction-path.ts',
     'status.openFrom !== null && status.producerEpoch <= request.producerEpoch',
     'status.openFrom !== null',
-    TRANSACTIONS,
+    TRANSACTION_FOCUS,
   ),
   plant(
     'a-late-batch-reopens-a-transaction',
@@ -45,7 +45,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'partition/transaction-path.ts',
     'producers.endTransaction({ producerId, producerEpoch: nextEpoch }',
     'producers.endTransaction({ producerId, producerEpoch }',
-    TRANSACTIONS,
+    TRANSACTION_FOCUS,
   ),
   plant(
     'truncated-marker-does-not-reopen-its-transaction',
@@ -53,7 +53,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'log/log-transactions.ts',
     '[...this.#open.values(), ...reopened]',
     '[...this.#open.values()]',
-    { ...TRANSACTIONS, faults: ['isolate', 'transfer', 'transfer', 'halves', 'flapping'], faultEveryMs: 500 },
+    { ...TRANSACTION_FOCUS, faults: ['isolate', 'transfer', 'transfer', 'halves', 'flapping'], faultEveryMs: 500 },
   ),
   plant(
     'open-transactions-not-recovered',
@@ -61,7 +61,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'log/log-transactions.ts',
     'if (markerOffset === NOT_ENDED) this.#open.set',
     'if (markerOffset !== NOT_ENDED) this.#open.set',
-    TRANSACTIONS,
+    TRANSACTION_FOCUS,
   ),
   plant(
     'forgets-aborted-transactions-in-a-truncation',
@@ -70,18 +70,18 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     '    await segment.persistKeptIndexes()\n',
     '',
     {
-      ...TRANSACTIONS,
+      ...TRANSACTION_FOCUS,
       faults: ['isolate', 'isolate', 'kill', 'stall', 'one-way'],
-      disk: { syncMaxMs: 30, slowReads: 0.02 },
+      disk: { syncMaxMs: 30, slowReadRate: 0.02 },
     },
   ),
   plant(
     'merges-markers-that-a-replica-lacks',
     'this project (compaction.ts)',
     'log/compaction/compaction.ts',
-    'remembered !== null ? removableEnd : 0',
-    'remembered !== null ? Math.max(0, lastRecord) : 0',
-    COMPACTED,
+    'trackedBaseOffsets !== null ? removableEnd : 0',
+    'trackedBaseOffsets !== null ? Math.max(0, lastRecord) : 0',
+    COMPACTION_FOCUS,
   ),
   plant(
     'merges-batches-across-leader-epochs',
@@ -93,7 +93,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     `((isControl(bytes, at) && !isTransactional(bytes, at)) || this.#isRemovable(bytes, at))
     const run = this.#run
     if (isRemovable && run !== null) {`,
-    COMPACTED,
+    COMPACTION_FOCUS,
   ),
   plant(
     'removes-markers-before-their-records',
@@ -101,6 +101,6 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'log/compaction/compaction-merge.ts',
     ' && !this.#openProducerIds.has(producerIdOf(bytes, at)!)',
     '',
-    COMPACTED,
+    COMPACTION_FOCUS,
   ),
 ]

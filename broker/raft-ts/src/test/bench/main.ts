@@ -1,9 +1,9 @@
 /**
  * `npm run bench`: measures the core alone, to separate the library's cost from the broker's.
  *
- * Runs a group of three in memory, with writes durable immediately and messages passed by reference: proposals per
- * second with 1, 16 and 256 in flight; then 10,000 idle groups ticking, with heartbeats and quiescent. Use Node's
- * `--cpu-prof` for a profile.
+ * Groups of three nodes run in memory. Writes are durable immediately, and messages are passed by reference. It first
+ * measures proposals per second with 1, 16 and 256 in flight. It then measures the cost of ticking 10,000 idle groups,
+ * with and without quiescence. Use Node's `--cpu-prof` for a profile.
  */
 import { confStateOf } from '../../core/conf-change.ts'
 import type { Message } from '../../core/messages.ts'
@@ -20,14 +20,14 @@ function cpuMs(): number {
 }
 
 /** One node with its storage. */
-interface Bench {
+interface BenchNode {
   readonly node: RawNode<Uint8Array>
   readonly storage: MemoryStorage<Uint8Array>
 }
 
-/** Three nodes whose messages are delivered by {@link settle}. */
-class Trio {
-  readonly nodes: Bench[]
+/** Three nodes whose messages are delivered by {@link runUntilIdle}. */
+class ThreeNodeGroup {
+  readonly nodes: BenchNode[]
   committed = 0
   #inbox: Message<Uint8Array>[] = []
 
@@ -41,7 +41,7 @@ class Trio {
       }
     })
     this.nodes[0]!.node.campaign()
-    this.settle()
+    this.runUntilIdle()
   }
 
   get leader(): RawNode<Uint8Array> {
@@ -49,9 +49,9 @@ class Trio {
   }
 
   /** Handles all pending work. */
-  settle(): void {
+  runUntilIdle(): void {
     for (;;) {
-      for (const bench of this.nodes) this.#pump(bench)
+      for (const bench of this.nodes) this.#processReadys(bench)
       if (this.#inbox.length === 0) return
       const due = this.#inbox
       this.#inbox = []
@@ -64,13 +64,13 @@ class Trio {
     for (const { node } of this.nodes) node.tick()
     for (const { node } of this.nodes) {
       if (node.hasReady()) {
-        this.settle()
+        this.runUntilIdle()
         return
       }
     }
   }
 
-  #pump({ node, storage }: Bench): void {
+  #processReadys({ node, storage }: BenchNode): void {
     while (node.hasReady()) {
       const ready = node.ready()
       for (const message of ready.messages) this.#inbox.push(message)
@@ -84,13 +84,13 @@ class Trio {
 }
 
 function benchProposals(inFlight: number, seconds: number): void {
-  const trio = new Trio()
+  const trio = new ThreeNodeGroup()
   const { leader } = trio
   const run = (until: number): void => {
     let count = 0
     while (cpuMs() < until) {
       for (let i = 0; i < inFlight; i++) leader.propose({ length: 1, bytes: PAYLOAD.length, data: PAYLOAD })
-      trio.settle()
+      trio.runUntilIdle()
       count += inFlight
       if (count % 65_536 < inFlight) for (const { node, storage } of trio.nodes) storage.compactTo(node.commit)
     }
@@ -107,19 +107,19 @@ function benchProposals(inFlight: number, seconds: number): void {
 }
 
 function benchIdle(groups: number, quiesceAfterTicks: number): void {
-  const trios = Array.from({ length: groups }, () => new Trio({ quiesceAfterTicks }))
+  const trios = Array.from({ length: groups }, () => new ThreeNodeGroup({ quiesceAfterTicks }))
   for (let i = 0; i < 30; i++) for (const trio of trios) trio.tick()
   const rounds = 20
   const heapBefore = process.memoryUsage().heapUsed
   const started = cpuMs()
   for (let i = 0; i < rounds; i++) for (const trio of trios) trio.tick()
   const tickMs = (cpuMs() - started) / rounds
-  const perNode = tickMs / 3
-  const grown = (process.memoryUsage().heapUsed - heapBefore) / rounds / groups / 3
+  const tickMsPerNode = tickMs / 3
+  const heapGrowthBytes = (process.memoryUsage().heapUsed - heapBefore) / rounds / groups / 3
   const name = quiesceAfterTicks === 0 ? 'each heartbeat built, delivered and answered' : 'silent'
   console.log(
-    `${groups.toLocaleString('en')} idle groups, ${name}: ${perNode.toFixed(2)} ms of a core per node and tick, ` +
-      `${perNode.toFixed(2)} % at 100 ms ticks, ${Math.max(0, Math.round(grown))} bytes allocated per group and tick`,
+    `${groups.toLocaleString('en')} idle groups, ${name}: ${tickMsPerNode.toFixed(2)} ms of a core per node and tick, ` +
+      `${tickMsPerNode.toFixed(2)} % at 100 ms ticks, ${Math.max(0, Math.round(heapGrowthBytes))} bytes allocated per group and tick`,
   )
 }
 

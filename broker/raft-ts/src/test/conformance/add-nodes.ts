@@ -1,4 +1,4 @@
-/** The scripts' `add-nodes` command: nodes that begin from a snapshot of a group. */
+/** The `add-nodes` command of etcd/raft's conformance scripts. It creates nodes that start from a group's snapshot. */
 import { confStateOf } from '../../core/conf-change.ts'
 import type { RaftOptions } from '../../core/options.ts'
 import type { Raft } from '../../core/raft.ts'
@@ -7,9 +7,10 @@ import type { Output } from './output.ts'
 import { renderTrace } from './render-trace.ts'
 import { ScriptNode } from './script-node.ts'
 
-/** Adds nodes with the next ids; the options are those of etcd's harness. */
+/** Adds nodes with the next ids and the options of etcd's test harness. Returns an error message, or null. */
 export function addNodes(nodes: ScriptNode[], output: Output, args: readonly CommandArg[]): string | null {
-  const flag = (key: string, otherwise: boolean): boolean => (argOf(args, key)?.[0] ?? String(otherwise)) === 'true'
+  const flag = (key: string, defaultValue: boolean): boolean =>
+    (argOf(args, key)?.[0] ?? String(defaultValue)) === 'true'
   const confState = confStateOf((argOf(args, 'voters') ?? []).map(Number), (argOf(args, 'learners') ?? []).map(Number))
   const index = Number(argOf(args, 'index')?.[0] ?? 0)
   if (argOf(args, 'index') !== undefined && index <= 1) return 'index must be specified as > 1 due to bootstrap'

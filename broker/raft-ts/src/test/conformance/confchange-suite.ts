@@ -1,4 +1,4 @@
-/** The confchange scripts: simple and joint changes, and what they do to configuration and progress. */
+/** Runs etcd/raft's confchange scripts, which check how simple and joint changes affect configuration and progress. */
 import { type ConfChangeStep, type ConfState, confStateOf } from '../../core/conf-change.ts'
 import {
   enterJoint,
@@ -22,7 +22,7 @@ const ERRORS: Record<MembershipError, string> = {
 
 const KINDS = { v: 'add-voter', l: 'add-learner', r: 'remove', u: 'update' } as const
 
-/** Reads `v1 l2 r3 u4`. The scripts' node 0 means "ignore this step". */
+/** Parses steps such as `v1 l2 r3 u4`. Steps with node id 0 are ignored, as the scripts expect. */
 export function parseSteps(text: string): ConfChangeStep[] {
   const words = text.split(/\s+/).filter((word) => word !== '')
   const steps = words.map((word) => ({ kind: KINDS[word[0] as keyof typeof KINDS], id: Number(word.slice(1)) }))

@@ -1,5 +1,6 @@
 /**
- * The format of the conformance scripts: command lines, optional input, `----`, and the output expected up to a blank line.
+ * Parses the conformance scripts. Each directive has a command line, optional input, a `----` line, and the expected
+ * output, which ends at a blank line.
  */
 
 /** An argument: `key`, `key=value` or `key=(v1,v2)`. */
@@ -21,29 +22,29 @@ export interface Directive {
 export function parseScript(text: string): Directive[] {
   const lines = text.split('\n')
   const directives: Directive[] = []
-  let at = 0
-  while (at < lines.length) {
-    let line = lines[at]!
+  let lineIndex = 0
+  while (lineIndex < lines.length) {
+    let line = lines[lineIndex]!
     if (line.trim() === '' || line.startsWith('#')) {
-      at++
+      lineIndex++
       continue
     }
-    const start = at + 1
+    const start = lineIndex + 1
     while (line.endsWith('\\')) {
-      at++
-      line = `${line.slice(0, -1)} ${lines[at]!.trim()}`
+      lineIndex++
+      line = `${line.slice(0, -1)} ${lines[lineIndex]!.trim()}`
     }
-    at++
+    lineIndex++
     const input: string[] = []
-    while (lines[at] !== '----') {
-      input.push(lines[at]!)
-      at++
+    while (lines[lineIndex] !== '----') {
+      input.push(lines[lineIndex]!)
+      lineIndex++
     }
-    at++
+    lineIndex++
     const expected: string[] = []
-    while (at < lines.length && lines[at] !== '') {
-      expected.push(lines[at]!)
-      at++
+    while (lineIndex < lines.length && lines[lineIndex] !== '') {
+      expected.push(lines[lineIndex]!)
+      lineIndex++
     }
     const { command, args } = parseCommand(line)
     directives.push({ line: start, command, args, input: input.join('\n').trim(), expected: expected.join('\n') })

@@ -14,24 +14,24 @@ import {
 } from './describe.ts'
 import type { ScriptNode } from './script-node.ts'
 
-/** Prints a Ready of `node`, with `messages` as the ones that etcd would have in it. */
+/** Formats a Ready of `node`. `messages` replaces `ready.messages`, because etcd's Ready contains a different set. */
 export function describeReady(node: ScriptNode, ready: Ready<string>, messages: readonly Message<string>[]): string {
   const lines: string[] = []
   const { softState, persist, committed } = ready
-  const { shown } = node
-  if (softState !== null && (softState.role !== shown.role || softState.leaderId !== shown.leaderId)) {
+  const { lastPrinted } = node
+  if (softState !== null && (softState.role !== lastPrinted.role || softState.leaderId !== lastPrinted.leaderId)) {
     lines.push(`Lead:${softState.leaderId ?? 0} State:${describeRole(softState.role)}`)
-    shown.role = softState.role
-    shown.leaderId = softState.leaderId
+    lastPrinted.role = softState.role
+    lastPrinted.leaderId = softState.leaderId
   }
   let mustSync = false
   if (persist !== null) {
     const { hardState, entries, snapshot } = persist
     if (hardState !== null) {
       lines.push(`HardState ${describeHardState(hardState)}`)
-      mustSync = hardState.term !== shown.term || hardState.vote !== shown.vote
-      shown.term = hardState.term
-      shown.vote = hardState.vote
+      mustSync = hardState.term !== lastPrinted.term || hardState.vote !== lastPrinted.vote
+      lastPrinted.term = hardState.term
+      lastPrinted.vote = hardState.vote
     }
     mustSync ||= entries.length > 0
     if (entries.length > 0) lines.push('Entries:', ...entries.map(describeEntry))
@@ -39,12 +39,12 @@ export function describeReady(node: ScriptNode, ready: Ready<string>, messages: 
   }
   if (committed !== null) lines.push('CommittedEntries:', ...committed.entries.map(describeEntry))
   const texts = messages.map((message) => describeMessage(message))
-  if (node.async) texts.push(...describeWork(node, ready))
+  if (node.async) texts.push(...describeStorageMessages(node, ready))
   if (texts.length > 0) lines.push('Messages:', ...texts)
   return lines.length === 0 ? '<empty Ready>' : `Ready MustSync=${mustSync}:\n${lines.join('\n')}\n`
 }
 
-function describeWork(node: ScriptNode, ready: Ready<string>): string[] {
+function describeStorageMessages(node: ScriptNode, ready: Ready<string>): string[] {
   const { persist, committed } = ready
   const texts: string[] = []
   if (persist !== null) {

@@ -1,6 +1,6 @@
 /**
- * Formats raft-ts's messages, entries and states as etcd/raft's scripts print them. Positions of one-index entries are
- * indexes.
+ * Formats raft-ts's messages, entries and states as etcd/raft's scripts print them. Every entry in the scripts has
+ * length 1, so its end position equals its etcd log index.
  */
 import type { ConfChange, ConfState } from '../../core/conf-change.ts'
 import type { Entry } from '../../core/entry.ts'
@@ -19,7 +19,7 @@ const ROLES: Record<Role, string> = {
   leader: 'StateLeader',
 }
 
-const STATES = { probe: 'StateProbe', replicate: 'StateReplicate', snapshot: 'StateSnapshot' }
+const PROGRESS_STATES = { probe: 'StateProbe', replicate: 'StateReplicate', snapshot: 'StateSnapshot' }
 
 const TYPES: Record<Message<string>['type'], string> = {
   append: 'MsgApp',
@@ -60,7 +60,7 @@ export function describeConfig(confState: ConfState): string {
 }
 
 export function describeProgress(peer: Progress): string {
-  let text = `${STATES[peer.state]} match=${peer.match} next=${peer.next + 1}`
+  let text = `${PROGRESS_STATES[peer.state]} match=${peer.match} next=${peer.next + 1}`
   if (peer.learner) text += ' learner'
   if (peer.paused()) text += ' paused'
   if (peer.pendingSnapshot > 0) text += ` pendingSnap=${peer.pendingSnapshot}`
@@ -92,9 +92,9 @@ function describeEntries(entries: readonly string[], indent: string): string {
 
 export function describeSnapshot(snapshot: Snapshot): string {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = snapshot.confState
-  const sets = `Voters:[${voters.join(' ')}] VotersOutgoing:[${votersOutgoing.join(' ')}]`
-  const more = `Learners:[${learners.join(' ')}] LearnersNext:[${learnersNext.join(' ')}] AutoLeave:${autoLeave}`
-  return `Index:${snapshot.position} Term:${snapshot.term} ConfState:${sets} ${more}`
+  const voterSets = `Voters:[${voters.join(' ')}] VotersOutgoing:[${votersOutgoing.join(' ')}]`
+  const learnerSets = `Learners:[${learners.join(' ')}] LearnersNext:[${learnersNext.join(' ')}] AutoLeave:${autoLeave}`
+  return `Index:${snapshot.position} Term:${snapshot.term} ConfState:${voterSets} ${learnerSets}`
 }
 
 export function describeHardState(hardState: HardState): string {
@@ -102,7 +102,7 @@ export function describeHardState(hardState: HardState): string {
   return `Term:${hardState.term}${vote} Commit:${hardState.commit}`
 }
 
-function logOf(message: Message<string>): string {
+function describeLogField(message: Message<string>): string {
   switch (message.type) {
     case 'append':
       return `${message.prevTerm}/${message.prev}`
@@ -124,7 +124,7 @@ function logOf(message: Message<string>): string {
 export function describeMessage(message: Message<string>, indent = ''): string {
   const isProposal = message.type === 'forward-proposal'
   let text = `${indent}${message.from.toString(16)}->${message.to.toString(16)} ${TYPES[message.type]}`
-  text += ` Term:${isProposal ? 0 : message.term} Log:${logOf(message)}`
+  text += ` Term:${isProposal ? 0 : message.term} Log:${describeLogField(message)}`
   if ((message.type === 'append' || message.type === 'heartbeat') && message.commit > 0) {
     text += ` Commit:${message.commit}`
   }
@@ -134,7 +134,7 @@ export function describeMessage(message: Message<string>, indent = ''): string {
   return text
 }
 
-/** The message that etcd would send to its append thread; with `responses`, the responses that the thread sends. */
+/** Formats the message that etcd would send to its append thread, followed by the thread's `responses`, if any. */
 export function describeAppendWork(id: number, request: PersistRequest<string>, responses: readonly string[]): string {
   const { hardState } = request
   let text = `${id.toString(16)}->AppendThread MsgStorageAppend Term:${hardState?.term ?? 0} Log:0/0`

@@ -1,5 +1,5 @@
 /**
- * The interaction scripts: whole groups, driven step by step, every Ready and message printed and compared.
+ * Runs etcd/raft's interaction scripts, which drive a whole Raft group step by step and print every Ready and message.
  *
  * etcd's `Advance` and the messages from its storage threads are emulated with the core functions that RawNode uses,
  * so that the script controls when each response is delivered.
@@ -11,7 +11,7 @@ import { isVoter } from '../../core/membership.ts'
 import type { Message } from '../../core/messages.ts'
 import { propose, proposeConfChange } from '../../core/proposals.ts'
 import type { Ready } from '../../core/ready.ts'
-import { applied, stored } from '../../core/ready-builder.ts'
+import { applied, markStored } from '../../core/ready-builder.ts'
 import type { ProposeResult } from '../../core/results.ts'
 import { step } from '../../core/step.ts'
 import { tick } from '../../core/tick.ts'
@@ -42,10 +42,11 @@ interface Delivery {
   readonly local: boolean
   readonly type: string
   readonly text: string
+  /** Delivers it to the node and returns an error message, or null on success. */
   deliver(): string | null
 }
 
-/** One script's group. */
+/** The Raft group of one script. Command handlers return an error message, or null on success. */
 export class InteractionSuite {
   readonly #output: Output = new Output()
   readonly #nodes: ScriptNode[] = []
@@ -72,15 +73,15 @@ export class InteractionSuite {
       case 'log-level':
         return this.#output.setLevel(args[0]!.key)
       case 'stabilize':
-        return this.#stabilizeAt(args)
+        return this.#stabilize(args)
       case 'deliver-msgs':
         return this.#deliverMessages(args)
       case 'process-ready':
-        return this.#each(args, 'handling Ready', (node) => this.#processReady(node))
+        return this.#forEachNode(args, 'handling Ready', (node) => this.#processReady(node))
       case 'process-append-thread':
-        return this.#each(args, 'processing append thread', (node) => this.#processAppend(node))
+        return this.#forEachNode(args, 'processing append thread', (node) => this.#processAppend(node))
       case 'process-apply-thread':
-        return this.#each(args, 'processing apply thread', (node) => this.#processApply(node))
+        return this.#forEachNode(args, 'processing apply thread', (node) => this.#processApply(node))
       case 'raft-state':
         return this.#showState()
       case 'transfer-leadership': {
@@ -89,18 +90,18 @@ export class InteractionSuite {
         return null
       }
       default:
-        return this.#handleAt(this.#node(args[0]!.key), command, args, input)
+        return this.#handleNodeCommand(this.#node(args[0]!.key), command, args, input)
     }
   }
 
-  #handleAt(node: ScriptNode, command: string, args: readonly CommandArg[], input: string): string | null {
+  #handleNodeCommand(node: ScriptNode, command: string, args: readonly CommandArg[], input: string): string | null {
     const { raft } = node
     switch (command) {
       case 'campaign':
         startElection(raft, raft.options.preVote ? 'pre-vote' : 'vote')
         return null
       case 'propose':
-        return dropped(propose(raft, { length: 1, bytes: args[1]!.key.length, data: args[1]!.key }))
+        return proposalError(propose(raft, { length: 1, bytes: args[1]!.key.length, data: args[1]!.key }))
       case 'propose-conf-change':
         return this.#proposeConfChange(node, args, input)
       case 'compact':
@@ -140,7 +141,7 @@ export class InteractionSuite {
     return this.#nodes[Number(id) - 1]!
   }
 
-  #each(args: readonly CommandArg[], title: string, work: (node: ScriptNode) => void): null {
+  #forEachNode(args: readonly CommandArg[], title: string, work: (node: ScriptNode) => void): null {
     const nodes = args.filter((arg) => arg.values.length === 0).map((arg) => this.#node(arg.key))
     for (const node of nodes) {
       if (nodes.length === 1) {
@@ -159,9 +160,9 @@ export class InteractionSuite {
     const steps = parseSteps(input)
     const change = v1 ? { transition, steps, context: V1_CONTEXT } : { transition, steps }
     const result = proposeConfChange(node.raft, change)
-    // Where raft-ts refuses a change, etcd logs an empty entry in its place.
-    if (result.kind !== 'conf-change-refused') return dropped(result)
-    return dropped(propose(node.raft, { length: 1, bytes: 0, data: '' }))
+    // Where raft-ts refuses a change, etcd appends an empty entry in its place.
+    if (result.kind !== 'conf-change-refused') return proposalError(result)
+    return proposalError(propose(node.raft, { length: 1, bytes: 0, data: '' }))
   }
 
   #showState(): null {
@@ -225,15 +226,15 @@ export class InteractionSuite {
 
   #processReady(node: ScriptNode): void {
     const ready = node.takeReady()
-    const messages = node.async ? ready.messages : [...ready.messages, ...toOthers(node, ready)]
+    const messages = node.async ? ready.messages : [...ready.messages, ...responsesToPeers(node, ready)]
     this.#output.write(describeReady(node, ready, messages))
     if (node.async) this.#queueWork(node, ready)
-    else this.#store(node, ready)
+    else this.#storeAndApply(node, ready)
     for (const message of messages) this.#enqueue(message)
     if (!node.async) advance(node, ready)
   }
 
-  #store(node: ScriptNode, ready: Ready<string>): void {
+  #storeAndApply(node: ScriptNode, ready: Ready<string>): void {
     if (ready.persist !== null) node.write(ready.persist)
     if (ready.committed !== null) node.apply(ready.committed.entries)
   }
@@ -262,7 +263,7 @@ export class InteractionSuite {
     const text = describeAppendDone(node.id, request)
     this.#output.line(text)
     const deliver = (): null => {
-      stored(node.raft, request)
+      markStored(node.raft, request)
       return null
     }
     this.#queue.push({ to: node.id, local: true, type: 'MsgStorageAppendResp', text, deliver })
@@ -298,10 +299,10 @@ export class InteractionSuite {
   }
 
   #deliverTo(id: number, type: string | null, drop: boolean): number {
-    const chosen = (item: Delivery): boolean =>
+    const isSelected = (item: Delivery): boolean =>
       item.to === id && !(drop && item.local) && (type === null || item.type === type)
-    const items = this.#queue.filter(chosen)
-    this.#queue = this.#queue.filter((item) => !chosen(item))
+    const items = this.#queue.filter(isSelected)
+    this.#queue = this.#queue.filter((item) => !isSelected(item))
     for (const item of items) {
       this.#output.line(`${drop ? 'dropped: ' : ''}${item.text}`)
       if (drop) continue
@@ -311,47 +312,51 @@ export class InteractionSuite {
     return items.length
   }
 
-  #stabilizeAt(args: readonly CommandArg[]): null {
+  #stabilize(args: readonly CommandArg[]): null {
     const level = argOf(args, 'log-level')?.[0]
     const ids = args.filter((arg) => arg.values.length === 0)
     const nodes = ids.length === 0 ? this.#nodes : ids.map((arg) => this.#node(arg.key))
-    const before = this.#output.level
+    const previousLevel = this.#output.level
     if (level !== undefined) this.#output.setLevel(level)
     while (this.#stabilizeOnce(nodes)) {
       // Repeat until nothing changes.
     }
-    this.#output.level = before
+    this.#output.level = previousLevel
     return null
   }
 
   #stabilizeOnce(nodes: readonly ScriptNode[]): boolean {
     let worked = false
-    const round = (due: (node: ScriptNode) => boolean, title: string, work: (node: ScriptNode) => void): void => {
+    const runPhase = (
+      hasWork: (node: ScriptNode) => boolean,
+      title: string,
+      work: (node: ScriptNode) => void,
+    ): void => {
       for (const node of nodes) {
-        if (!due(node)) continue
+        if (!hasWork(node)) continue
         this.#output.line(`> ${node.id} ${title}`)
         this.#output.indent(() => work(node))
         worked = true
       }
     }
-    round(
+    runPhase(
       (node) => node.builder.hasReady(),
       'handling Ready',
       (node) => this.#processReady(node),
     )
-    round(
+    runPhase(
       (node) => this.#queue.some((item) => item.to === node.id),
       'receiving messages',
       (node) => this.#deliverTo(node.id, null, false),
     )
-    round(
+    runPhase(
       (node) => node.appendWork.length > 0,
       'processing append thread',
       (node) => {
         while (node.appendWork.length > 0) this.#processAppend(node)
       },
     )
-    round(
+    runPhase(
       (node) => node.applyWork.length > 0,
       'processing apply thread',
       (node) => {
@@ -362,20 +367,20 @@ export class InteractionSuite {
   }
 }
 
-function dropped(result: ProposeResult): string | null {
+function proposalError(result: ProposeResult): string | null {
   return result.kind === 'accepted' || result.kind === 'forwarded' ? null : 'raft proposal dropped'
 }
 
-function toOthers(node: ScriptNode, ready: Ready<string>): Message<string>[] {
+function responsesToPeers(node: ScriptNode, ready: Ready<string>): Message<string>[] {
   return (ready.persist?.responses ?? []).filter((message) => message.to !== node.id)
 }
 
-/** Emulates etcd's `Advance`: own responses first, then what became durable, then what was applied. */
+/** Emulates etcd's `Advance`: delivers the node's responses to itself, then reports the stored and applied entries. */
 function advance(node: ScriptNode, ready: Ready<string>): void {
   if (ready.persist !== null) {
     node.builder.release()
     for (const message of ready.persist.responses) if (message.to === node.id) step(node.raft, message)
-    stored(node.raft, ready.persist)
+    markStored(node.raft, ready.persist)
   }
   if (ready.committed !== null) applied(node.raft, ready.committed.to)
 }

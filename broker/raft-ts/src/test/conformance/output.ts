@@ -4,6 +4,7 @@ import { LEVELS, type LogLine } from './render-trace.ts'
 /** A buffer with a log level; at level `none` nothing is kept. */
 export class Output {
   text = ''
+  /** The lowest enabled log level, as an index into `LEVELS`. */
   level = 0
 
   get quiet(): boolean {

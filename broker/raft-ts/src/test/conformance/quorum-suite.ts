@@ -1,6 +1,6 @@
 /**
- * The quorum scripts: commit positions and votes of single and joint majorities, with etcd's chart of each voter's
- * index.
+ * Runs etcd/raft's quorum scripts, which compute commit positions and vote results for simple and joint configurations.
+ * The output includes etcd's chart of each voter's index.
  */
 import type { NodeId } from '../../core/ids.ts'
 import { jointVoteResult, reachedByMajority, voteResult } from '../../core/quorum.ts'
@@ -22,46 +22,46 @@ export function runQuorum(directive: Directive): string {
       .map((id) => `${id}:{}`)
       .join(' ')}]: [${shown.join(' ')}]`
   }
-  const known = new Map<NodeId, string>()
+  const valueByVoter = new Map<NodeId, string>()
   voters.forEach((id, i) => {
-    if (values[i] !== '_') known.set(id, values[i]!)
+    if (values[i] !== '_') valueByVoter.set(id, values[i]!)
   })
-  if (directive.command === 'vote') return runVote(ids, outgoingArg === undefined ? null : outgoing, known)
-  return runCommitted(ids, outgoing, known)
+  if (directive.command === 'vote') return runVote(ids, outgoingArg === undefined ? null : outgoing, valueByVoter)
+  return runCommitted(ids, outgoing, valueByVoter)
 }
 
-function runVote(ids: NodeId[], outgoing: NodeId[] | null, known: Map<NodeId, string>): string {
-  const votes = new Map([...known].map(([id, vote]) => [id, vote === 'y']))
+function runVote(ids: NodeId[], outgoing: NodeId[] | null, valueByVoter: Map<NodeId, string>): string {
+  const votes = new Map([...valueByVoter].map(([id, vote]) => [id, vote === 'y']))
   const result = outgoing === null ? voteResult(ids, votes) : jointVoteResult(ids, outgoing, votes)
   if (outgoing !== null && result !== jointVoteResult(outgoing, ids, votes)) return 'asymmetric'
   if (outgoing === null && result !== jointVoteResult(ids, ids, votes)) return 'unequal to its joint self'
   return { won: 'VoteWon', lost: 'VoteLost', pending: 'VotePending' }[result]
 }
 
-function runCommitted(ids: NodeId[], outgoing: NodeId[], known: Map<NodeId, string>): string {
+function runCommitted(ids: NodeId[], outgoing: NodeId[], valueByVoter: Map<NodeId, string>): string {
   const reached = (voters: NodeId[]): number =>
-    reachedByMajority([...new Set(voters)].map((id) => Number(known.get(id) ?? 0)))
+    reachedByMajority([...new Set(voters)].map((id) => Number(valueByVoter.get(id) ?? 0)))
   const position = Math.min(reached(ids), reached(outgoing))
-  if (position !== byCounting(new Set(ids), new Set(outgoing), known)) return 'differs from counting'
+  if (position !== bruteForceCommit(new Set(ids), new Set(outgoing), valueByVoter)) return 'differs from counting'
   const all = [...new Set([...ids, ...outgoing])].sort((a, b) => a - b)
-  return `${chart(all, known)}${position === Number.POSITIVE_INFINITY ? '∞' : position}`
+  return `${renderChart(all, valueByVoter)}${position === Number.POSITIVE_INFINITY ? '∞' : position}`
 }
 
 /** Computes the commit position by brute force: the greatest position that enough voters of each half have reached. */
-function byCounting(ids: Set<NodeId>, outgoing: Set<NodeId>, known: Map<NodeId, string>): number {
-  const least = (voters: Set<NodeId>): number => {
+function bruteForceCommit(ids: Set<NodeId>, outgoing: Set<NodeId>, valueByVoter: Map<NodeId, string>): number {
+  const majorityPosition = (voters: Set<NodeId>): number => {
     if (voters.size === 0) return Number.POSITIVE_INFINITY
-    const candidates = [0, ...[...voters].map((id) => Number(known.get(id) ?? 0))]
-    const enough = (position: number): boolean =>
-      [...voters].filter((id) => Number(known.get(id) ?? 0) >= position).length * 2 > voters.size
-    return Math.max(...candidates.filter(enough))
+    const candidates = [0, ...[...voters].map((id) => Number(valueByVoter.get(id) ?? 0))]
+    const isReachedByMajority = (position: number): boolean =>
+      [...voters].filter((id) => Number(valueByVoter.get(id) ?? 0) >= position).length * 2 > voters.size
+    return Math.max(...candidates.filter(isReachedByMajority))
   }
-  return Math.min(least(ids), least(outgoing))
+  return Math.min(majorityPosition(ids), majorityPosition(outgoing))
 }
 
-function chart(ids: NodeId[], known: Map<NodeId, string>): string {
+function renderChart(ids: NodeId[], valueByVoter: Map<NodeId, string>): string {
   if (ids.length === 0) return '<empty majority quorum>'
-  const rows = ids.map((id) => ({ id, index: Number(known.get(id) ?? 0), ok: known.has(id), bar: 0 }))
+  const rows = ids.map((id) => ({ id, index: Number(valueByVoter.get(id) ?? 0), ok: valueByVoter.has(id), bar: 0 }))
   const sorted = [...rows].sort((a, b) => a.index - b.index || a.id - b.id)
   sorted.forEach((row, i) => {
     if (i > 0) row.bar = sorted[i - 1]!.index < row.index ? i : sorted[i - 1]!.bar

@@ -1,4 +1,4 @@
-/** raft-ts's trace events as the log lines that etcd/raft's scripts expect: only the strict score looks at them. */
+/** Renders raft-ts's trace events as the log lines that etcd/raft's scripts expect. Only the strict score uses them. */
 import type { NodeId } from '../../core/ids.ts'
 import type { Raft } from '../../core/raft.ts'
 import type { TraceEvent } from '../../core/trace.ts'
@@ -15,7 +15,7 @@ export interface LogLine {
 
 /** Lines for an event at node `id`; `raft` is null while that node is still being constructed. */
 export function renderTrace(id: NodeId, raft: Raft<string> | null, event: TraceEvent): LogLine[] {
-  const text = renderElection(id, event) ?? renderRest(id, event)
+  const text = renderElection(id, event) ?? renderOtherEvent(id, event)
   if (text !== null) return [{ level: levelOf(event), text }]
   return raft === null ? [] : renderReplication(id, raft, event)
 }
@@ -56,14 +56,14 @@ function renderElection(id: NodeId, event: TraceEvent): string | null {
     case 'vote-cast':
     case 'vote-rejected':
     case 'vote-ignored': {
-      const own = `[logterm: ${event.lastTerm}, index: ${event.lastEnd}, vote: ${event.vote ?? 0}]`
-      const theirs = `[logterm: ${event.candidateTerm}, index: ${event.candidateEnd}]`
+      const voterState = `[logterm: ${event.lastTerm}, index: ${event.lastEnd}, vote: ${event.vote ?? 0}]`
+      const candidateState = `[logterm: ${event.candidateTerm}, index: ${event.candidateEnd}]`
       const type = describeType(event.request)
       if (event.kind === 'vote-cast')
-        return `${id} ${own} cast ${type} for ${event.from} ${theirs} at term ${event.term}`
+        return `${id} ${voterState} cast ${type} for ${event.from} ${candidateState} at term ${event.term}`
       const verb = event.kind === 'vote-rejected' ? 'rejected' : 'ignored'
       const why = verb === 'ignored' ? `: lease is not expired (remaining ticks: ${event.leaseTicks})` : ''
-      return `${id} ${own} ${verb} ${type} from ${event.from} ${theirs} at term ${event.term}${why}`
+      return `${id} ${voterState} ${verb} ${type} from ${event.from} ${candidateState} at term ${event.term}${why}`
     }
     case 'vote-received': {
       const type = describeType(event.response)
@@ -75,7 +75,7 @@ function renderElection(id: NodeId, event: TraceEvent): string | null {
   }
 }
 
-function renderRest(id: NodeId, event: TraceEvent): string | null {
+function renderOtherEvent(id: NodeId, event: TraceEvent): string | null {
   switch (event.kind) {
     case 'higher-term-seen': {
       const type = describeType(event.message)

@@ -22,7 +22,9 @@ export interface Failure {
 export interface Score {
   readonly scripts: number
   readonly directives: number
+  /** The number of directives whose output matches if log lines are ignored. */
   readonly semantic: number
+  /** The number of directives whose output matches including log lines. */
   readonly strict: number
   readonly failures: readonly Failure[]
 }
@@ -39,27 +41,27 @@ export function scriptsDirectory(): string | null {
 export function runScripts(directory: string, filter = '', onInexact: (failure: Failure) => void = () => {}): Score {
   const failures: Failure[] = []
   let [scripts, directives, semantic, strict] = [0, 0, 0, 0]
-  for (const folder of ['quorum', 'confchange', 'interaction']) {
-    for (const file of readdirSync(join(directory, folder))
+  for (const suiteName of ['quorum', 'confchange', 'interaction']) {
+    for (const file of readdirSync(join(directory, suiteName))
       .filter((name) => name.endsWith('.txt'))
       .sort()) {
       if (!file.includes(filter)) continue
       scripts++
-      const run = suiteOf(folder)
-      for (const directive of parseScript(readFileSync(join(directory, folder, file), 'utf8'))) {
+      const run = createSuiteRunner(suiteName)
+      for (const directive of parseScript(readFileSync(join(directory, suiteName, file), 'utf8'))) {
         directives++
-        const actual = attempt(run, directive)
+        const actual = runCatchingErrors(run, directive)
         if (trimmed(actual) === trimmed(directive.expected)) strict++
-        else onInexact({ ...directive, script: `${folder}/${file}`, actual })
+        else onInexact({ ...directive, script: `${suiteName}/${file}`, actual })
         if (withoutLog(actual) === withoutLog(directive.expected)) semantic++
-        else failures.push({ ...directive, script: `${folder}/${basename(file)}`, actual })
+        else failures.push({ ...directive, script: `${suiteName}/${basename(file)}`, actual })
       }
     }
   }
   return { scripts, directives, semantic, strict, failures }
 }
 
-function attempt(run: (directive: Directive) => string, directive: Directive): string {
+function runCatchingErrors(run: (directive: Directive) => string, directive: Directive): string {
   try {
     return run(directive)
   } catch (error) {
@@ -67,9 +69,9 @@ function attempt(run: (directive: Directive) => string, directive: Directive): s
   }
 }
 
-function suiteOf(folder: string): (directive: Directive) => string {
-  if (folder === 'quorum') return runQuorum
-  if (folder === 'confchange') {
+function createSuiteRunner(suiteName: string): (directive: Directive) => string {
+  if (suiteName === 'quorum') return runQuorum
+  if (suiteName === 'confchange') {
     const suite = new ConfChangeSuite()
     return (directive) => suite.run(directive)
   }

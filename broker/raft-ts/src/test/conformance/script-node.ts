@@ -38,7 +38,7 @@ export class ScriptNode {
   readonly appendWork: PersistRequest<string>[] = []
   readonly applyWork: (readonly Entry<string>[])[] = []
   /** The last printed state, to detect changes. */
-  shown: { role: string; leaderId: number | null; term: number; vote: number | null }
+  lastPrinted: { role: string; leaderId: number | null; term: number; vote: number | null }
 
   constructor(
     options: Omit<RaftOptions<string>, 'storage'>,
@@ -61,7 +61,7 @@ export class ScriptNode {
     this.storage.history.push(snapshot)
     this.raft = startRaft(resolveOptions({ ...options, storage: this.storage, applyBeforePersisted: !async }))
     this.builder = new ReadyBuilder(this.raft)
-    this.shown = { role: 'follower', leaderId: null, term: this.raft.term, vote: null }
+    this.lastPrinted = { role: 'follower', leaderId: null, term: this.raft.term, vote: null }
   }
 
   /** Applies entries to the state machine, and changes of membership to the node. */
@@ -76,7 +76,7 @@ export class ScriptNode {
     }
   }
 
-  /** Storage part of a persist request. */
+  /** Writes a persist request to storage, without sending its responses. */
   write(request: PersistRequest<string>): void {
     this.storage.write(request)
   }

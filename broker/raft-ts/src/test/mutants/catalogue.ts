@@ -12,7 +12,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RECOVERY_MUTANTS,
 ]
 
-/** A few that are caught within seconds, for CI. */
+/** The names of a few mutants that are caught within seconds, for CI. */
 export const QUICK_MUTANTS: readonly string[] = [
   'vote-not-synced',
   'votes-for-anybody',

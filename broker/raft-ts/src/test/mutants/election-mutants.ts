@@ -175,7 +175,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     source: 'found here by the simulator',
     edits: [
       { file: 'core/step.ts', find: "type === 'heartbeat' || type === 'quiesce')", replace: "type === 'heartbeat')" },
-      // This guard masks the fault: it makes a woken leader send heartbeats. Removing it alone is not caught.
+      // This guard makes a woken leader send heartbeats, which would mask the edit above, so it is removed too.
+      // Removing only the guard violates no invariant.
       { file: 'core/quiescence.ts', find: 'peer.heardAt <= raft.wokenAt && end <= raft.wokenEnd', replace: 'false' },
     ],
     focus: { heartbeatTicks: 3, electionTicks: 20, raft: { preVote: false, checkQuorum: true, quiesceAfterTicks: 3 } },

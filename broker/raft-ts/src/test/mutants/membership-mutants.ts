@@ -87,8 +87,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     'removal-without-a-live-majority',
     'NATS #7545',
     'core/proposals.ts',
-    'return live < majorityOf(next.voters.length)',
-    'return live < 0',
+    'return liveCount < majorityOf(next.voters.length)',
+    'return liveCount < 0',
   ),
   plant(
     'joint-configuration-never-left',
@@ -121,7 +121,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         replace: '  if (committed < 0) return false\n',
       },
     ],
-    // Requires a duplicate hand-over that arrives after its receiver has dropped that part of its log.
+    // Requires a duplicate snapshot message that arrives after its receiver has dropped that part of its log.
     focus: {
       faults: ['membership', 'wipe', 'compaction', 'compaction', 'compaction', 'loss'],
       faultEveryMs: 700,

@@ -1,4 +1,4 @@
-/** Mutants of the recovery of nodes that lost entries which they had acknowledged from memory. */
+/** Mutants of recovery, which a node runs after it may have lost entries that it acknowledged before an fsync. */
 import { type Mutant, plant } from './mutant.ts'
 
 /** Small groups with few faults other than power loss and broken connections. */

@@ -1,9 +1,18 @@
 /**
  * Runs raft-ts's own scripts. Each sends commands to an in-memory group and lists the expected trace.
  *
- *   group voters=(1,2,3) quiesce=20 …   a new group                 campaign 1 · propose 1 length=3 · read 2
- *   settle                              until nothing moves         tick 1 count=5 · tick-all count=5
- *   isolate 3 · heal · compact 1 to=9 · restart 2 · transfer 1 to=2 · change 1 add=4 · lost 2 peer=1 · priority 1 value=0 · show
+ * Commands for the whole group:
+ *
+ *   group voters=(1,2,3) quiesce=20 …   creates a new group
+ *   settle                              handles Readys and delivers messages until the group is idle
+ *   tick-all count=5                    ticks every node, and runs `settle` after each tick
+ *   heal                                reconnects all isolated nodes
+ *   show                                prints the state of every node
+ *
+ * Commands for one node, whose id is the first argument:
+ *
+ *   campaign 1 · propose 1 length=3 · read 2 · tick 1 count=5 · isolate 3 · compact 1 to=9 · restart 2
+ *   transfer 1 to=2 · change 1 add=4 · lost 2 peer=1 · priority 1 value=0
  */
 import type { Entry } from '../../core/entry.ts'
 import type { Message } from '../../core/messages.ts'
@@ -24,19 +33,19 @@ export class ScriptRunner {
   }
 
   #execute(command: string, args: readonly CommandArg[]): void {
-    const number = (key: string, otherwise = 0): number => Number(argOf(args, key)?.[0] ?? otherwise)
+    const numberArg = (key: string, defaultValue = 0): number => Number(argOf(args, key)?.[0] ?? defaultValue)
     const id = Number(args[0]?.key)
     switch (command) {
       case 'group':
         this.#group = makeGroup(args)
         return
       case 'settle':
-        this.#settle()
+        this.#runUntilIdle()
         return
       case 'tick-all':
-        for (let i = 0; i < number('count', 1); i++) {
+        for (let i = 0; i < numberArg('count', 1); i++) {
           for (const { node } of this.#group.members.values()) node.tick()
-          this.#settle()
+          this.#runUntilIdle()
         }
         return
       case 'heal':
@@ -46,54 +55,54 @@ export class ScriptRunner {
         for (const member of this.#group.members.values()) this.#lines.push(describeMember(member))
         return
       default:
-        this.#executeAt(id, command, number)
+        this.#executeNodeCommand(id, command, numberArg)
     }
   }
 
-  #executeAt(id: number, command: string, number: (key: string, otherwise?: number) => number): void {
+  #executeNodeCommand(id: number, command: string, numberArg: (key: string, defaultValue?: number) => number): void {
     const { node, storage } = this.#group.at(id)
     switch (command) {
       case 'campaign':
         node.campaign()
         return
       case 'propose':
-        this.#say(node.propose({ length: number('length', 1), bytes: 1, data: 'x' }))
+        this.#printResult(node.propose({ length: numberArg('length', 1), bytes: 1, data: 'x' }))
         return
       case 'read':
-        this.#say(node.readIndex('read'))
+        this.#printResult(node.readIndex('read'))
         return
       case 'tick':
-        for (let i = 0; i < number('count', 1); i++) node.tick()
+        for (let i = 0; i < numberArg('count', 1); i++) node.tick()
         return
       case 'isolate':
         this.#group.isolate(id)
         return
       case 'compact':
-        storage.compactTo(number('to'))
+        storage.compactTo(numberArg('to'))
         return
       case 'restart':
         this.#group.restart(id)
         return
       case 'change': {
-        const step = { kind: 'add-voter', id: number('add') } as const
-        this.#say(node.proposeConfChange({ transition: 'auto', steps: [step] }))
+        const step = { kind: 'add-voter', id: numberArg('add') } as const
+        this.#printResult(node.proposeConfChange({ transition: 'auto', steps: [step] }))
         return
       }
       case 'transfer':
-        this.#say(node.transferLeadership(number('to')))
+        this.#printResult(node.transferLeadership(numberArg('to')))
         return
       case 'lost':
-        node.peerLost(number('peer'))
+        node.peerLost(numberArg('peer'))
         return
       case 'priority':
-        node.setPriority(number('value'))
+        node.setPriority(numberArg('value'))
         return
       default:
         throw new Error(`unknown command ${command}`)
     }
   }
 
-  #say(result: object): void {
+  #printResult(result: object): void {
     this.#lines.push(
       Object.entries(result)
         .map(([key, value]) => (key === 'kind' ? value : `${key}=${value}`))
@@ -101,7 +110,7 @@ export class ScriptRunner {
     )
   }
 
-  #settle(): void {
+  #runUntilIdle(): void {
     const group = this.#group
     for (;;) {
       for (const member of group.members.values()) {
@@ -133,11 +142,11 @@ function makeGroup(args: readonly CommandArg[]): MemoryGroup {
 function describeMember({ node, storage }: MemoryMember): string {
   const { id, role, term, commit, startPosition, endPosition, quiescent } = node.status()
   const entries = storage.entries(startPosition, endPosition, Number.POSITIVE_INFINITY)
-  const log = typeof entries === 'string' ? entries : spans(entries)
+  const log = typeof entries === 'string' ? entries : describeSpans(entries)
   return `${id}: ${role}${quiescent ? ' (silent)' : ''} t${term} start ${startPosition} commit ${commit} log ${log}`
 }
 
-function spans(entries: readonly Entry<string>[]): string {
+function describeSpans(entries: readonly Entry<string>[]): string {
   const texts = entries.map(
     ({ base, end, term, kind }) => `[${base},${end})@${term}${kind === 'data' ? '' : ` ${kind}`}`,
   )
@@ -152,7 +161,7 @@ function describeReady(id: number, ready: Ready<string>): string[] {
     const parts: string[] = []
     if (persist.snapshot !== null) parts.push(`begin at ${persist.snapshot.position}@${persist.snapshot.term}`)
     if (persist.truncateTo !== null) parts.push(`truncate to ${persist.truncateTo}`)
-    if (persist.entries.length > 0) parts.push(`append ${spans(persist.entries)}`)
+    if (persist.entries.length > 0) parts.push(`append ${describeSpans(persist.entries)}`)
     const { hardState } = persist
     if (hardState !== null)
       parts.push(`term ${hardState.term} vote ${hardState.vote ?? '-'} commit ${hardState.commit}`)
@@ -168,7 +177,7 @@ function describeMessage(message: Message<string>): string {
   const head = `  ${message.from}->${message.to} ${message.type} t${message.term}`
   switch (message.type) {
     case 'append':
-      return `${head} prev ${message.prev}@${message.prevTerm} ${spans(message.entries)} commit ${message.commit}`
+      return `${head} prev ${message.prev}@${message.prevTerm} ${describeSpans(message.entries)} commit ${message.commit}`
     case 'append-accepted':
       return `${head} end ${message.end}`
     case 'append-rejected': {

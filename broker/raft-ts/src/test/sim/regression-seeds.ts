@@ -7,6 +7,7 @@
 
 export interface RegressionSeed {
   readonly seed: number
+  /** Describes the bug that the seed found. */
   readonly found: string
 }
 

@@ -16,6 +16,7 @@ export interface BugHunt<Focus> {
   readonly stuckMs: number
 }
 
+/** The result of running the simulator against one mutant. */
 export interface HuntResult {
   readonly bug: PlantedBug<unknown>
   /** Name of the violated invariant; `stuck` for a timeout, `exception` for another failure; null if not caught. */
@@ -26,6 +27,7 @@ export interface HuntResult {
   readonly detail: string
 }
 
+/** A line of the child's output: the seed that it starts, or the violation that this seed found. */
 interface SeedMessage {
   readonly seed: number
   readonly invariant?: string
@@ -51,36 +53,36 @@ export async function huntBug<Focus>(
   budgetMs: number,
 ): Promise<HuntResult> {
   const startMs = Date.now()
-  const planting = new URL('./plant-edits.ts', import.meta.url).href
-  const args = ['--conditions=typescript-source', '--import', planting, fileURLToPath(script)]
+  const preloadUrl = new URL('./plant-edits.ts', import.meta.url).href
+  const args = ['--conditions=typescript-source', '--import', preloadUrl, fileURLToPath(script)]
   const env = { ...process.env, PLANTED_BUG: JSON.stringify({ folder: sources.href, bug }), NODE_OPTIONS: '' }
   const child = spawn(process.execPath, [...args, JSON.stringify(bug.focus ?? {})], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env,
   })
-  let last: SeedMessage = { seed: 0 }
+  let lastMessage: SeedMessage = { seed: 0 }
   let stopped: { readonly invariant: string | null } | null = null
   const stop = (invariant: string | null): void => {
     stopped = { invariant }
     child.kill('SIGKILL')
   }
-  const budget = setTimeout(() => stop(null), budgetMs)
-  let stuck = setTimeout(() => stop('stuck'), stuckMs)
+  const budgetTimer = setTimeout(() => stop(null), budgetMs)
+  let stuckTimer = setTimeout(() => stop('stuck'), stuckMs)
   const errors: Buffer[] = []
   child.stderr.on('data', (chunk: Buffer) => errors.push(chunk))
-  const ended = new Promise<number | null>((resolve) => child.once('close', resolve))
+  const childClosed = new Promise<number | null>((resolve) => child.once('close', resolve))
   for await (const line of createInterface({ input: child.stdout })) {
-    last = JSON.parse(line) as SeedMessage
-    clearTimeout(stuck)
-    stuck = setTimeout(() => stop('stuck'), stuckMs)
+    lastMessage = JSON.parse(line) as SeedMessage
+    clearTimeout(stuckTimer)
+    stuckTimer = setTimeout(() => stop('stuck'), stuckMs)
   }
-  const status = await ended
-  clearTimeout(budget)
-  clearTimeout(stuck)
+  const status = await childClosed
+  clearTimeout(budgetTimer)
+  clearTimeout(stuckTimer)
   if (status !== 0 && stopped === null) throw new Error(`${bug.name} did not run: ${Buffer.concat(errors).toString()}`)
-  const { seed, detail = '' } = last
+  const { seed, detail = '' } = lastMessage
   const { invariant } = (stopped as { readonly invariant: string | null } | null) ?? {
-    invariant: last.invariant ?? null,
+    invariant: lastMessage.invariant ?? null,
   }
   return { bug, invariant, seed, seconds: (Date.now() - startMs) / 1000, detail }
 }
@@ -98,7 +100,7 @@ export async function huntSeeds(
   }
 }
 
-/** As {@link huntSeeds}, for simulations that throw on a violation. */
+/** Like {@link huntSeeds}, but for simulations that throw on a violation. */
 export async function huntThrown(run: (seed: number) => unknown): Promise<void> {
   await huntSeeds(async (seed) => {
     try {

@@ -1,5 +1,5 @@
 /**
- * The command that runs every mutant of a catalogue and prints which invariant catches it. Exits with 1 if one
+ * The command that runs every mutant of a catalogue and prints which invariant catches it. Exits with 1 if a mutant
  * survives.
  *
  * Arguments: mutant names (default: all), `--minutes M` (the time limit per mutant), and `--jobs N` (how many mutants
@@ -29,6 +29,7 @@ async function huntAll<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[])
   const flag = { type: 'boolean', default: false } as const
   const { values, positionals: names } = parseArgs({
     args: argv.filter((each) => each !== '--'),
+    // `--broker` is accepted and ignored: `deploy/bootstrap.mjs` uses it to select the simulator.
     options: { minutes: text, jobs: text, broker: flag },
     allowPositionals: true,
   })
@@ -38,16 +39,16 @@ async function huntAll<Focus>(hunt: HuntCommand<Focus>, argv: readonly string[])
   const bugs = names.length === 0 ? hunt.bugs : hunt.bugs.filter(({ name }) => names.includes(name))
   for (const bug of bugs) await checkBug(hunt, bug)
   const results: HuntResult[] = []
-  const waiting = bugs.entries()
-  const work = async (): Promise<void> => {
-    for (const [index, bug] of waiting) {
+  const pendingMutants = bugs.entries()
+  const runWorker = async (): Promise<void> => {
+    for (const [index, bug] of pendingMutants) {
       const result = await huntBug(hunt, bug, minutes * 60_000)
       results[index] = result
       const outcome = result.invariant === null ? 'NOT CAUGHT' : result.detail || result.invariant
       console.log(`${bug.name}: seed ${result.seed}, ${result.seconds.toFixed(1)} s: ${outcome.slice(0, 200)}`)
     }
   }
-  await Promise.all(Array.from({ length: parsePositive('--jobs', values.jobs ?? '2') }, work))
+  await Promise.all(Array.from({ length: parsePositive('--jobs', values.jobs ?? '2') }, runWorker))
   const caughtCount = results.filter(({ invariant }) => invariant !== null).length
   console.log(`${caughtCount} of ${results.length} mutants were caught, each within ${minutes} minutes`)
   return results

@@ -23,6 +23,7 @@ export interface Simulator<Report extends SeedReport> {
 /** Which seeds to run, and what to print. */
 export interface SeedArguments {
   readonly seeds: Iterable<number>
+  /** Time limit. No further seed is started once it has passed. */
   readonly minutes: number
   /** Print every event. */
   readonly trace: boolean
@@ -31,7 +32,7 @@ export interface SeedArguments {
 }
 
 const PROGRESS_EVERY_MS = 30_000
-const LAST_LINES_COUNT = 60
+const TRACE_TAIL_LINE_COUNT = 60
 
 /** Parses the command line. Throws an Error with the problem and the usage. */
 export function parseSeedArguments(
@@ -53,9 +54,10 @@ ${command} --regressions          seeds that once found a bug
     trace: flag,
     twice: flag,
     regressions: flag,
+    // Accepted and ignored: `deploy/bootstrap.mjs` uses it to select the simulator.
     broker: flag,
   }
-  const count = (value: string): number => {
+  const parseWholeNumber = (value: string): number => {
     if (!/^\d+$/.test(value) || !Number.isSafeInteger(Number(value))) throw new Error(`not a whole number: ${value}`)
     return Number(value)
   }
@@ -64,10 +66,21 @@ ${command} --regressions          seeds that once found a bug
     const { trace, twice, regressions, seed, seeds = seed === undefined ? '' : `${seed}..${seed}`, from } = values
     const [first, last] = seeds.split('..')
     if (regressions) return { seeds: regressionSeeds, minutes: Infinity, trace, twice }
-    if (seeds !== '') return { seeds: range(count(first ?? ''), count(last ?? '')), minutes: Infinity, trace, twice }
+    if (seeds !== '')
+      return {
+        seeds: range(parseWholeNumber(first ?? ''), parseWholeNumber(last ?? '')),
+        minutes: Infinity,
+        trace,
+        twice,
+      }
     const minutes = Number(values.minutes ?? '1')
     if (!(minutes > 0)) throw new Error('--minutes must be a number above 0')
-    return { seeds: range(from === undefined ? randomInt(2 ** 40) : count(from), Infinity), minutes, trace, twice }
+    return {
+      seeds: range(from === undefined ? randomInt(2 ** 40) : parseWholeNumber(from), Infinity),
+      minutes,
+      trace,
+      twice,
+    }
   } catch (error) {
     throw new Error(`${error instanceof Error ? error.message : error}\n${usage}`)
   }
@@ -98,7 +111,7 @@ async function runSeeds<Report extends SeedReport>(
   const totals = new SimTotals()
   const startMs = Date.now()
   const startCpu = process.cpuUsage().user
-  let printedMs = startMs
+  let lastProgressAtMs = startMs
   for (const seed of seeds) {
     if (totals.seeds === 0) console.log(`seeds from ${seed}`)
     const report = await simulator.run(seed, trace ? (line) => console.log(line) : null)
@@ -111,8 +124,8 @@ async function runSeeds<Report extends SeedReport>(
     }
     const nowMs = Date.now()
     if (nowMs - startMs > minutes * 60_000 || simulator.isEnough?.(totals) === true) break
-    if (nowMs - printedMs > PROGRESS_EVERY_MS) {
-      printedMs = nowMs
+    if (nowMs - lastProgressAtMs > PROGRESS_EVERY_MS) {
+      lastProgressAtMs = nowMs
       console.log(`... ${totals.seeds} seeds, ${totals.events} events, ${totals.violations} violations`)
     }
   }
@@ -126,15 +139,15 @@ export async function explainViolation<Report extends SeedReport>(
   { seed, violation, hash }: Report,
 ): Promise<string> {
   const lines: string[] = []
-  const again = await simulator.run(seed, (line) => {
+  const rerun = await simulator.run(seed, (line) => {
     lines.push(line)
-    if (lines.length > 20 * LAST_LINES_COUNT) lines.splice(0, lines.length - LAST_LINES_COUNT)
+    if (lines.length > 20 * TRACE_TAIL_LINE_COUNT) lines.splice(0, lines.length - TRACE_TAIL_LINE_COUNT)
   })
   return [
     `seed ${seed} violates ${violation?.message}`,
     `options ${JSON.stringify(simulator.optionsOf(seed))}`,
-    ...lines.slice(-LAST_LINES_COUNT),
-    ...(again.hash === hash ? [] : [`the run with a trace diverged: ${again.hash}, not ${hash}`]),
+    ...lines.slice(-TRACE_TAIL_LINE_COUNT),
+    ...(rerun.hash === hash ? [] : [`the run with a trace diverged: ${rerun.hash}, not ${hash}`]),
     `replay: ${simulator.command} --seed ${seed} --trace`,
   ].join('\n')
 }

@@ -14,7 +14,7 @@ export interface SeedTests {
 }
 
 export function testSeeds({ run, fixedCount, newCount, found = [] }: SeedTests): void {
-  const tryAll = async (seeds: Iterable<number>): Promise<void> => {
+  const runSeeds = async (seeds: Iterable<number>): Promise<void> => {
     for (const seed of seeds) {
       try {
         await run(seed)
@@ -24,7 +24,7 @@ export function testSeeds({ run, fixedCount, newCount, found = [] }: SeedTests):
       }
     }
   }
-  test('fixed seeds', () => tryAll(Array.from({ length: fixedCount }, (_, index) => index + 1)))
-  for (const [seed, what] of found) test(`seed ${seed}: ${what}`, () => tryAll([seed]))
-  test('new seeds', () => tryAll(testSeedRange(newCount)))
+  test('fixed seeds', () => runSeeds(Array.from({ length: fixedCount }, (_, index) => index + 1)))
+  for (const [seed, bugDescription] of found) test(`seed ${seed}: ${bugDescription}`, () => runSeeds([seed]))
+  test('new seeds', () => runSeeds(testSeedRange(newCount)))
 }

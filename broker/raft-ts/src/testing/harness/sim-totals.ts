@@ -46,7 +46,10 @@ export class SimTotals {
     for (const [kind, count] of report.faults) this.faults.set(kind, (this.faults.get(kind) ?? 0) + count)
   }
 
-  /** @param seconds CPU time that the seeds took */
+  /**
+   * Formats the totals as a summary of several lines.
+   * @param seconds CPU time that the seeds took
+   */
   describe(seconds: number): string {
     const faults = [...this.faults].sort(([a], [b]) => a.localeCompare(b))
     const faultCount = faults.reduce((sum, [, count]) => sum + count, 0)

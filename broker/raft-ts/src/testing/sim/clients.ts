@@ -9,7 +9,7 @@ export class Clients {
   readonly #random: Random
   #running = true
   #nextPayload = 1
-  #nextRead = 1
+  #nextReadId = 1
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -34,15 +34,15 @@ export class Clients {
     const { timeline, options } = this.#cluster
     timeline.after(this.#random.between(1, 2 * options.proposeEveryMs), () => {
       if (!this.#running) return
-      const node = this.#target()
-      // Bursts fill windows and make appends of several entries.
+      const node = this.#pickTargetNode()
+      // Bursts fill the leader's in-flight windows and produce appends with several entries.
       const count = this.#random.chance(0.1) ? this.#random.between(2, 12) : 1
       for (let i = 0; i < count; i++) if (node !== null) this.propose(node)
       this.#scheduleProposal()
     })
   }
 
-  /** Proposes one payload, of at least `minBytes`, at a node. Returns its number. */
+  /** Proposes one payload, of at least `minBytes`, at a node. Returns the payload, which is a unique number. */
   propose(node: SimNode, minBytes = 0): number {
     const { spanMax, payloadMaxBytes } = this.#cluster.options
     const payload = this.#nextPayload++
@@ -52,7 +52,10 @@ export class Clients {
       const result = raw.propose({ length, bytes, data: payload })
       if (result.kind !== 'accepted') return
       node.proposals.push({ end: result.end, term: result.term, payload })
-      this.#cluster.note(node.id, () => `takes proposal #${payload} as [${result.base},${result.end})@${result.term}`)
+      this.#cluster.logEvent(
+        node.id,
+        () => `takes proposal #${payload} as [${result.base},${result.end})@${result.term}`,
+      )
     })
     return payload
   }
@@ -61,7 +64,7 @@ export class Clients {
     const { timeline, options } = this.#cluster
     timeline.after(this.#random.between(1, 2 * options.readEveryMs), () => {
       if (!this.#running) return
-      const node = this.#random.chance(0.5) ? this.#target() : this.#randomNode()
+      const node = this.#random.chance(0.5) ? this.#pickTargetNode() : this.#randomNode()
       if (node !== null) this.#read(node)
       this.#scheduleRead()
     })
@@ -69,7 +72,7 @@ export class Clients {
 
   #read(node: SimNode): void {
     const { reads, ledger } = this.#cluster
-    const context = this.#nextRead++
+    const context = this.#nextReadId++
     reads.set(context, ledger.committedEnd)
     this.#cluster.input(node, (raw) => {
       if (raw.readIndex(context).kind !== 'pending') reads.delete(context)
@@ -77,8 +80,8 @@ export class Clients {
   }
 
   /** Picks the node for a request, usually one that believes it is the leader. Several nodes may believe so. */
-  #target(): SimNode | null {
-    const leading = this.#responsiveNodes().filter((node) => node.leads)
+  #pickTargetNode(): SimNode | null {
+    const leading = this.#responsiveNodes().filter((node) => node.isLeader)
     if (leading.length === 0 || this.#random.chance(0.05)) return this.#randomNode()
     return this.#random.pick(leading)
   }

@@ -52,14 +52,14 @@ export class Cluster {
   readonly ledger: Ledger = new Ledger()
   readonly observer: Observer
   readonly hash: TraceHash = new TraceHash()
-  /** Reads in flight, each with the position that was acknowledged when it was requested. */
+  /** Reads in flight: maps each read's id to the end of the committed log at the time of the request. */
   readonly reads: Map<number, number> = new Map()
   readCount = 0
   /** True once all faults have ended: disks are fast and nothing is delayed. */
   healed = false
   readonly trace: SimTrace | null
   readonly #faultRandom: Random
-  readonly #elections: Random
+  readonly #electionRandom: Random
   readonly #transferHost: TransferHost
 
   constructor(options: SimOptions, trace: SimTrace | null) {
@@ -67,11 +67,11 @@ export class Cluster {
     this.trace = trace
     this.random = new Random(options.seed, 2)
     this.#faultRandom = new Random(options.seed, 3)
-    this.#elections = new Random(options.seed, 12)
+    this.#electionRandom = new Random(options.seed, 12)
     this.observer = new Observer(this.ledger, this.nodes, options)
     this.network = new SimNetwork(this.timeline, new Random(options.seed, 4), options.link, {
-      arrived: (message) => this.#arrived(message),
-      lost: (message) => this.#lost(message),
+      arrived: (message) => this.#onMessageArrived(message),
+      lost: (message) => this.#onMessageLost(message),
       snapshotSent: (message) => new SnapshotTransfer(this.#transferHost, message).start(),
     })
     this.#transferHost = this.#createTransferHost()
@@ -82,11 +82,11 @@ export class Cluster {
       network: this.network,
       random: new Random(this.options.seed, 9),
       node: (id) => this.nodes.get(id),
-      at: (node, run) => this.#runOrDefer(node, node.incarnation, run),
+      runAt: (node, run) => this.#runOrDefer(node, node.incarnation, run),
       after: (node, delayMs, run) => this.after(node, delayMs, run),
-      complete: (message) => this.#arrived(message),
-      done: (message, ok) => this.#snapshotDone(message, ok),
-      note: (node, text) => this.note(node, text),
+      deliver: (message) => this.#onMessageArrived(message),
+      reportOutcome: (message, ok) => this.#snapshotDone(message, ok),
+      logEvent: (node, text) => this.logEvent(node, text),
     }
   }
 
@@ -108,7 +108,7 @@ export class Cluster {
   }
 
   /** Adds a line to the trace. */
-  note(node: NodeId | null, text: () => string): void {
+  logEvent(node: NodeId | null, text: () => string): void {
     this.trace?.(this.timeline.now, node, text())
   }
 
@@ -136,21 +136,21 @@ export class Cluster {
         heartbeatTicks: this.options.heartbeatTicks,
         priority: node.priority,
         random: () => this.#faultRandom.next(),
-        mayStand: () => !this.#elections.chance(this.options.heldBack),
+        mayStand: () => !this.#electionRandom.chance(this.options.heldBack),
         applied: node.app.position,
         // Recovery never times out, so everything that is committed must survive.
         ...(this.options.memoryAcks ? { mayForget: () => node.disk.mayForget, recoveryTicks: 1e9 } : {}),
       })
     })
     storage.start()
-    this.note(
+    this.logEvent(
       node.id,
       () => `starts at term ${durable.hardState?.term ?? 0}, log ${log.startPosition()}..${node.writtenEnd}`,
     )
     this.hash.add(node.id)
     this.hash.add(node.writtenEnd)
-    this.observer.started(node)
-    this.pump(node)
+    this.observer.onStart(node)
+    this.processReadys(node)
     this.#scheduleTick(node, node.incarnation)
   }
 
@@ -162,9 +162,9 @@ export class Cluster {
     const commit = durable.hardState?.commit ?? 0
     const { position } = node.app
     // Resume at the applied position only if the stored configuration and commit position are consistent with it.
-    const remembers =
+    const canResumeAtApplied =
       this.options.rememberApplied && position > start && position <= commit && confPosition === node.app.confPosition
-    const at = remembers ? position : start
+    const at = canResumeAtApplied ? position : start
     node.app = {
       position: at,
       hash: this.ledger.committedAt(at)?.hash ?? 0,
@@ -177,13 +177,14 @@ export class Cluster {
     return this.#faultRandom.chance(0.1) ? 'unavailable' : node.snapshot(log)
   }
 
+  /** Decides at random whether a read of entries returns `pending`. If so, schedules the end of the load. */
   #mustLoad(node: SimNode): boolean {
     if (this.healed || !this.#faultRandom.chance(this.options.coldReads)) return false
     this.after(node, this.#faultRandom.between(1, 50), () => {
-      node.storage!.loaded()
-      this.note(node.id, () => 'entries are loaded')
+      node.storage!.markLoaded()
+      this.logEvent(node.id, () => 'entries are loaded')
       this.input(node, (raw) => raw.storageReady())
-      node.storage?.cool()
+      node.storage?.evictCache()
     })
     return true
   }
@@ -209,15 +210,15 @@ export class Cluster {
   }
 
   #tick(node: SimNode, raw: RawNode<number>): void {
-    const silent = (this.options.raft.quiesceAfterTicks ?? 0) > 0 && raw.status().quiescent
+    const isQuiescent = (this.options.raft.quiesceAfterTicks ?? 0) > 0 && raw.status().quiescent
     raw.tick()
-    if (!silent) this.observer.ticked(node)
+    if (!isQuiescent) this.observer.onTick(node)
     assertInvariant(
-      !silent || !raw.hasReady(),
+      !isQuiescent || !raw.hasReady(),
       'quiescent-silence',
       () => `${node.id} is quiescent, but a tick makes it work`,
     )
-    if (silent) this.observer.silent(node)
+    if (isQuiescent) this.observer.onQuiescentTick(node)
   }
 
   /** Gives a node an input, then handles the resulting work. */
@@ -228,7 +229,7 @@ export class Cluster {
       act(raw)
       // Check now, before any other event, that the entries a leader commits are on disk.
       if (raw.isLeader) this.observer.commit(node)
-      this.pump(node)
+      this.processReadys(node)
     })
   }
 
@@ -243,27 +244,27 @@ export class Cluster {
   }
 
   /** Handles all pending Readys of a node, like the loop in the README. */
-  pump(node: SimNode): void {
+  processReadys(node: SimNode): void {
     for (let round = 0; node.raw?.hasReady() === true; round++) {
       assertInvariant(round < READY_ROUNDS_MAX, 'ready-terminates', () => `${node.id} never runs out of work`)
-      this.#handle(node, node.raw.ready())
+      this.#handleReady(node, node.raw.ready())
     }
     if (node.raw === null) return
     this.observer.commit(node)
     if (node.raw.recovering || !node.disk.durable.isRecovering) return
-    this.observer.recovered(node)
-    node.disk.recovered()
+    this.observer.onRecovered(node)
+    node.disk.markRecovered()
   }
 
-  #handle(node: SimNode, ready: Ready<number>): void {
+  #handleReady(node: SimNode, ready: Ready<number>): void {
     const { observer } = this
     if (ready.persist !== null) this.#persist(node, ready.persist)
     observer.commit(node)
     if (ready.softState !== null) {
       const { role, term, leaderId } = ready.softState
       this.hash.add(term)
-      this.note(node.id, () => `is ${role} at term ${term}, leader ${leaderId ?? 'unknown'}`)
-      observer.role(node, ready.softState)
+      this.logEvent(node.id, () => `is ${role} at term ${term}, leader ${leaderId ?? 'unknown'}`)
+      observer.onRoleChange(node, ready.softState)
     }
     for (const message of ready.messages) {
       observer.message(node, message)
@@ -279,24 +280,24 @@ export class Cluster {
     for (const read of ready.readStates) this.#readDone(node, read.context as number, read.position)
     if (ready.committed === null) return
     this.hash.add(ready.committed.to)
-    node.applying.push(ready.committed)
+    node.unappliedBatches.push(ready.committed)
     const { applyMaxMs } = this.options
     if (applyMaxMs === 0 || this.healed) this.#applyAll(node)
-    else if (!node.applyPlanned) {
-      node.applyPlanned = true
+    else if (!node.isApplyScheduled) {
+      node.isApplyScheduled = true
       this.after(node, this.#faultRandom.between(0, applyMaxMs), () => {
-        node.applyPlanned = false
+        node.isApplyScheduled = false
         this.input(node, () => this.#applyAll(node))
       })
     }
   }
 
   #persist(node: SimNode, request: PersistRequest<number>): void {
-    this.observer.persist(node, request)
+    this.observer.beforeWrite(node, request)
     node.disk.submit(request)
     this.observer.written(node, request)
     this.hash.add(node.writtenEnd)
-    this.note(node.id, () => {
+    this.logEvent(node.id, () => {
       const { truncateTo, snapshot, entries, hardState } = request
       const parts = [`writes up to ${node.writtenEnd}`]
       if (truncateTo !== null) parts.push(`after truncating to ${truncateTo}`)
@@ -305,14 +306,14 @@ export class Cluster {
       if (hardState !== null) parts.push(`term ${hardState.term} vote ${hardState.vote} commit ${hardState.commit}`)
       return parts.join(', ')
     })
-    this.#sync(node)
+    this.#startSync(node)
   }
 
-  #sync(node: SimNode): void {
+  #startSync(node: SimNode): void {
     const { disk } = node
-    if (disk.busy || !disk.pending) return
+    if (disk.isSyncing || !disk.hasPendingWrites) return
     disk.beginSync(this.options.groupCommit)
-    this.after(node, this.#faultRandom.between(1, this.#syncMaxMs(node)), () => this.#synced(node))
+    this.after(node, this.#faultRandom.between(1, this.#syncMaxMs(node)), () => this.#onSyncDone(node))
   }
 
   #syncMaxMs(node: SimNode): number {
@@ -320,27 +321,27 @@ export class Cluster {
     return node.slowDiskUntilMs > this.timeline.now ? SLOW_SYNC_MAX_MS : this.options.syncMaxMs
   }
 
-  #synced(node: SimNode): void {
+  #onSyncDone(node: SimNode): void {
     if (node.diskFails) {
-      this.note(node.id, () => 'fails to sync and stops')
+      this.logEvent(node.id, () => 'fails to sync and stops')
       this.crash(node)
       return
     }
     // Report each write as soon as it is durable, before any later write becomes durable.
     for (const request of node.disk.endSync()) this.#onDurable(node, request)
-    this.#sync(node)
+    this.#startSync(node)
   }
 
   #onDurable(node: SimNode, request: PersistRequest<number>): void {
     const { disk } = node
     disk.makeDurable(request)
-    this.note(node.id, () => `has synced up to ${disk.durable.endPosition()}`)
+    this.logEvent(node.id, () => `has synced up to ${disk.durable.endPosition()}`)
     if (request.snapshot !== null) this.#installSnapshot(node, request.snapshot)
     this.input(node, (raw) => {
       const result = raw.persisted(request)
       assertInvariant(result.kind === 'accepted', 'no-impossible-message', () => `${node.id} refuses a finished write`)
     })
-    if (node.up) this.observer.persisted(node)
+    if (node.up) this.observer.onWriteDurable(node)
   }
 
   #installSnapshot(node: SimNode, snapshot: Snapshot): void {
@@ -355,8 +356,8 @@ export class Cluster {
 
   #applyAll(node: SimNode): void {
     const { raw } = node
-    while (raw !== null && node.applying.length > 0) {
-      const batch = node.applying.shift()!
+    while (raw !== null && node.unappliedBatches.length > 0) {
+      const batch = node.unappliedBatches.shift()!
       if (batch.to <= node.app.position) continue
       this.observer.apply(node, batch)
       for (const entry of batch.entries)
@@ -370,8 +371,8 @@ export class Cluster {
     const confState = raw.applyConfChange(change, end)
     configurationsAgree(this.ledger, node, confState, Math.max(end, app.confPosition))
     if (end <= app.confPosition) return
-    this.note(node.id, () => `applies the change at ${end}: ${showConf(confState)}`)
-    this.observer.configured(node, app.confState, confState)
+    this.logEvent(node.id, () => `applies the change at ${end}: ${showConf(confState)}`)
+    this.observer.onConfChange(node, app.confState, confState)
     app.confState = confState
     app.confPosition = end
     node.disk.written.saveConfState(confState, end)
@@ -383,12 +384,12 @@ export class Cluster {
   }
 
   #readDone(node: SimNode, context: number, position: number): void {
-    const floor = this.reads.get(context)
-    if (floor === undefined) return
+    const minPosition = this.reads.get(context)
+    if (minPosition === undefined) return
     this.reads.delete(context)
     this.readCount++
     this.hash.add(position)
-    linearizableRead(node, position, floor)
+    linearizableRead(node, position, minPosition)
   }
 
   /** Kills a node. Writes that were not synced may be lost or torn. */
@@ -403,16 +404,16 @@ export class Cluster {
 
   #crash(node: SimNode, diskAfterCrash: SimDisk['crash']): void {
     if (!node.up) return
-    this.note(node.id, () => `crashes with ${node.disk.durable.endPosition()} of ${node.writtenEnd} durable`)
+    this.logEvent(node.id, () => `crashes with ${node.disk.durable.endPosition()} of ${node.writtenEnd} durable`)
     node.incarnation++
     node.raw = null
-    node.leads = false
+    node.isLeader = false
     node.backlog = null
-    node.applying = []
-    node.applyPlanned = false
+    node.unappliedBatches = []
+    node.isApplyScheduled = false
     node.proposals = []
     node.disk = diskAfterCrash.call(node.disk, this.#faultRandom, this.options.survival)
-    this.note(node.id, () => `has ${node.writtenEnd} left`)
+    this.logEvent(node.id, () => `has ${node.writtenEnd} left`)
   }
 
   /** Resumes a paused node and runs all events that were deferred. */
@@ -420,14 +421,14 @@ export class Cluster {
     const { backlog } = node
     if (backlog === null) return
     node.backlog = null
-    this.note(node.id, () => `resumes with ${backlog.length} deferred events`)
+    this.logEvent(node.id, () => `resumes with ${backlog.length} deferred events`)
     for (const run of backlog) run()
   }
 
-  #arrived(message: Message<number>): void {
+  #onMessageArrived(message: Message<number>): void {
     const node = this.nodes.get(message.to)
     if (node === undefined || !node.up) {
-      this.#lost(message)
+      this.#onMessageLost(message)
       return
     }
     this.hash.add(messageDigest(message))
@@ -435,7 +436,7 @@ export class Cluster {
       this.trace?.(this.timeline.now, node.id, `receives ${this.trace.describe(message)}`)
       this.input(node, (raw) => {
         const result = raw.step(message)
-        this.observer.heard(node, message)
+        this.observer.onMessageReceived(node, message)
         assertInvariant(
           result.kind === 'accepted' || result.reason !== 'impossible',
           'no-impossible-message',
@@ -445,7 +446,7 @@ export class Cluster {
     })
   }
 
-  #lost(message: Message<number>): void {
+  #onMessageLost(message: Message<number>): void {
     this.trace?.(this.timeline.now, message.from, `loses ${this.trace.describe(message)}`)
     if (!this.options.reportsUnreachable || !this.#faultRandom.chance(0.1)) return
     const sender = this.nodes.get(message.from)
@@ -454,7 +455,7 @@ export class Cluster {
 
   #snapshotDone(message: SnapshotMessage, ok: boolean): void {
     const sender = this.nodes.get(message.from)!
-    this.note(sender.id, () => `has ${ok ? 'sent' : 'failed to send'} its snapshot to ${message.to}`)
+    this.logEvent(sender.id, () => `has ${ok ? 'sent' : 'failed to send'} its snapshot to ${message.to}`)
     this.input(sender, (raw) => raw.reportSnapshot(message.to, ok))
   }
 }

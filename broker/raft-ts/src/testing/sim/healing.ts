@@ -15,8 +15,9 @@ import type { SimNode } from './sim-node.ts'
 import { assertInvariant, InvariantViolation } from './violation.ts'
 
 /** Time in which a healed group must have recovered, in milliseconds: about thirty of the longest election timeouts. */
-const RECOVERY_MS = 120_000
-const STEP_MS = 200
+const RECOVERY_TIMEOUT_MS = 120_000
+const POLL_INTERVAL_MS = 200
+/** How long a quiescent group is watched to check that it sends no messages. */
 const SILENCE_MS = 5_000
 
 /** Heals a group and watches it recover. */
@@ -24,8 +25,9 @@ export class Healing {
   readonly #cluster: Cluster
   readonly #operator: Operator
   readonly #clients: Clients
-  #freshPayload = 0
-  #freshCommitted = false
+  /** The proposal that must be committed to prove that the group has recovered; 0 if none has been made yet. */
+  #probePayload = 0
+  #isProbeCommitted = false
 
   constructor(cluster: Cluster, operator: Operator, clients: Clients) {
     this.#cluster = cluster
@@ -35,15 +37,15 @@ export class Healing {
 
   /** Runs until the group has recovered. Returns how long it took, in milliseconds. */
   run(): number {
-    const from = this.#cluster.timeline.now
+    const startMs = this.#cluster.timeline.now
     // Sometimes restart all nodes, so that the election depends only on their durable state.
     if (this.#cluster.random.chance(0.3)) for (const node of this.#cluster.running()) this.#cluster.crash(node)
     this.#clearFaults()
     if (this.#cluster.options.restsFirst)
-      this.#await('quiesce without new proposals', () => this.#isQuiescedAndCaughtUp())
-    this.#await('recover', () => this.#recovered())
-    const tookMs = this.#cluster.timeline.now - from
-    if (this.#cluster.random.chance(0.5)) this.#removeLeader()
+      this.#runUntil('quiesce without new proposals', () => this.#isQuiescedAndCaughtUp())
+    this.#runUntil('recover', () => this.#pollRecovery())
+    const tookMs = this.#cluster.timeline.now - startMs
+    if (this.#cluster.random.chance(0.5)) this.#checkLeaderRemoval()
     if ((this.#cluster.options.raft.quiesceAfterTicks ?? 0) > 0) this.#checkQuiescence()
     else this.#checkStableLeader()
     return tookMs
@@ -65,22 +67,22 @@ export class Healing {
       node.diskFails = false
       node.tickMs = options.tickMs
       this.#cluster.resume(node)
-      // No node is drained any more: if all had priority 0, none would lead.
+      // Raise priority 0 to 1, because no node would become leader if all had priority 0.
       node.priority = Math.max(1, node.priority)
       this.#cluster.input(node, (raw) => raw.setPriority(node.priority))
       if (!node.up && !node.wiped) this.#cluster.start(node)
     }
   }
 
-  #await(what: string, done: () => boolean): void {
+  #runUntil(goal: string, done: () => boolean): void {
     const { timeline } = this.#cluster
-    const deadline = timeline.now + RECOVERY_MS
+    const deadline = timeline.now + RECOVERY_TIMEOUT_MS
     for (;;) {
-      this.#advance(STEP_MS)
-      this.#watchNodes()
+      this.#advance(POLL_INTERVAL_MS)
+      this.#reconcileMembers()
       if (done()) return
       if (timeline.now > deadline) {
-        throw new InvariantViolation('progress-after-healing', `the group does not ${what}: ${this.#describe()}`)
+        throw new InvariantViolation('progress-after-healing', `the group does not ${goal}: ${this.#describe()}`)
       }
     }
   }
@@ -94,8 +96,8 @@ export class Healing {
     }
   }
 
-  /** Acts as the operator and failure detector: detects lost nodes and retires those that are no longer members. */
-  #watchNodes(): void {
+  /** Shuts down (retires) the nodes that are no longer members, and restarts retired nodes that are members again. */
+  #reconcileMembers(): void {
     this.#restartRetiredMembers()
     const leader = this.#operator.leader()
     if (leader === null) return
@@ -120,13 +122,17 @@ export class Healing {
     }
   }
 
-  #recovered(): boolean {
+  /**
+   * Returns whether the group has a leader, has committed a new proposal, and all members have caught up. Until then,
+   * also makes that proposal and leaves a joint configuration.
+   */
+  #pollRecovery(): boolean {
     const leader = this.#operator.leader()
     if (leader === null || !leader.raw!.status().leaderReady) return false
     this.#operator.leaveJoint(leader)
-    if (!this.#freshCommitted) {
-      this.#freshCommitted = this.#isCommitted(this.#freshPayload)
-      if (!this.#freshCommitted) this.#freshPayload = this.#clients.propose(leader, 1)
+    if (!this.#isProbeCommitted) {
+      this.#isProbeCommitted = this.#isCommitted(this.#probePayload)
+      if (!this.#isProbeCommitted) this.#probePayload = this.#clients.propose(leader, 1)
       return false
     }
     if (leader.app.confState.votersOutgoing.length > 0) return false
@@ -158,21 +164,21 @@ export class Healing {
   }
 
   /** Checks that a removed leader leads until its removal is committed, and no longer. */
-  #removeLeader(): void {
-    const old = this.#operator.leader()!
-    const { voters, votersOutgoing } = old.app.confState
+  #checkLeaderRemoval(): void {
+    const oldLeader = this.#operator.leader()!
+    const { voters, votersOutgoing } = oldLeader.app.confState
     const alive = voters.every((id) => this.#cluster.nodes.get(id)?.wiped === false)
     if (!alive || voters.length < 3 || votersOutgoing.length > 0) return
     const transition = this.#cluster.random.pick(['auto', 'implicit'] as const)
-    if (!this.#operator.propose(old, { transition, steps: [{ kind: 'remove', id: old.id }] })) return
+    if (!this.#operator.propose(oldLeader, { transition, steps: [{ kind: 'remove', id: oldLeader.id }] })) return
     this.#requireNewCommit()
-    this.#await('replace its leader', () => this.#operator.leader() !== old && this.#recovered())
+    this.#runUntil('replace its leader', () => this.#operator.leader() !== oldLeader && this.#pollRecovery())
   }
 
   /** Makes the next recovery check require a newly committed proposal. */
   #requireNewCommit(): void {
-    this.#freshCommitted = false
-    this.#freshPayload = 0
+    this.#isProbeCommitted = false
+    this.#probePayload = 0
   }
 
   /** Checks that leadership is stable without faults. */
@@ -180,7 +186,7 @@ export class Healing {
     const { tickMs, electionTicks } = this.#cluster.options
     // Messages delayed from before the healing may still cause one more election.
     this.#advance(LATE_MAX_MS)
-    this.#await('recover', () => this.#recovered())
+    this.#runUntil('recover', () => this.#pollRecovery())
     const term = this.#operator.leader()!.term
     this.#advance(4 * electionTicks * tickMs)
     const leader = this.#operator.leader()
@@ -201,18 +207,18 @@ export class Healing {
     const isQuiet = (): boolean => members.every((node) => !isVoter(leader.app.confState, node.id) || isQuiescent(node))
     // Delayed messages from before the healing, and messages that crossed the last `quiesce`, may wake the group again.
     this.#advance(LATE_MAX_MS)
-    this.#await('quiesce', isQuiet)
-    this.#advance(STEP_MS)
-    this.#await('quiesce', isQuiet)
+    this.#runUntil('quiesce', isQuiet)
+    this.#advance(POLL_INTERVAL_MS)
+    this.#runUntil('quiesce', isQuiet)
     this.#checkNoMessages()
     if (voters.length < 3) return
     this.#checkFollowerLoss(this.#operator.leader()!, members)
-    const last = this.#operator.leader()!
-    this.#cluster.crash(last)
+    const crashedLeader = this.#operator.leader()!
+    this.#cluster.crash(crashedLeader)
     this.#requireNewCommit()
-    const others = members.filter((node) => node !== last)
-    for (const node of others) this.#cluster.input(node, (raw) => raw.peerLost(last.id))
-    this.#await('wake without its leader', () => this.#recoveredWithout(last, others))
+    const others = members.filter((node) => node !== crashedLeader)
+    for (const node of others) this.#cluster.input(node, (raw) => raw.peerLost(crashedLeader.id))
+    this.#runUntil('wake without its leader', () => this.#pollRecoveryWithout(crashedLeader, others))
   }
 
   #checkNoMessages(): void {
@@ -237,17 +243,17 @@ export class Healing {
     for (const node of others) this.#cluster.input(node, (raw) => raw.peerLost(lost.id))
     this.#checkNoMessages()
     this.#clients.propose(leader, 1)
-    this.#advance(STEP_MS)
-    this.#await('quiesce without a follower', () => isQuiescent(leader))
+    this.#advance(POLL_INTERVAL_MS)
+    this.#runUntil('quiesce without a follower', () => isQuiescent(leader))
     this.#restartLost(lost, others)
     this.#requireNewCommit()
-    this.#await('recover after a follower returns', () => this.#recovered())
+    this.#runUntil('recover after a follower returns', () => this.#pollRecovery())
   }
 
-  #recoveredWithout(lost: SimNode, others: readonly SimNode[]): boolean {
+  #pollRecoveryWithout(lost: SimNode, others: readonly SimNode[]): boolean {
     const leader = this.#operator.leader()
     if (!lost.up && leader !== null && leader.raw!.status().leaderReady) this.#restartLost(lost, others)
-    return this.#recovered()
+    return this.#pollRecovery()
   }
 
   /** Restarts a lost node and reports it to the others as reachable. */

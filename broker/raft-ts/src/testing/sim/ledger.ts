@@ -2,14 +2,14 @@
  * The global history of a group: the leader of each term, all votes, every entry that was ever in a log, and the
  * committed log.
  *
- * Invariant: `committedEnd` only grows; what is committed at a boundary is recorded once and never replaced.
- * The checks under `invariants/` compare the nodes' actions with it and extend it.
+ * Invariant: `committedEnd` only grows; a committed entry is recorded once and never replaced.
+ * The checks under `invariants/` compare the nodes' actions with this history and extend it.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import type { Entry } from '../../core/entry.ts'
 import type { NodeId, Position, Term } from '../../core/ids.ts'
 
-/** An entry that has been in some log, and the term just before it. */
+/** An entry that has been in some log, and the term of the entry before it. */
 export interface KnownEntry {
   readonly entry: Entry<number>
   readonly prevTerm: Term
@@ -47,7 +47,7 @@ export class Ledger {
     return this.#entries.get(end)?.find((known) => known.entry.term === term)
   }
 
-  note(entry: Entry<number>, prevTerm: Term): void {
+  recordEntry(entry: Entry<number>, prevTerm: Term): void {
     const list = this.#entries.get(entry.end)
     if (list === undefined) this.#entries.set(entry.end, [{ entry, prevTerm }])
     else list.push({ entry, prevTerm })
@@ -83,7 +83,7 @@ export class Ledger {
     return this.#votes.get(`${voter}@${term}`)
   }
 
-  noteVote(voter: NodeId, term: Term, candidate: NodeId): void {
+  recordVote(voter: NodeId, term: Term, candidate: NodeId): void {
     this.#votes.set(`${voter}@${term}`, candidate)
   }
 
@@ -96,8 +96,8 @@ export class Ledger {
 }
 
 /** Hash of the state that an application is in after one more entry. */
-export function hashOf(before: number, entry: Entry<number>): number {
-  let hash = Math.imul(before ^ entry.base, 0x01000193)
+export function hashOf(previousHash: number, entry: Entry<number>): number {
+  let hash = Math.imul(previousHash ^ entry.base, 0x01000193)
   hash = Math.imul(hash ^ entry.end, 0x01000193)
   hash = Math.imul(hash ^ entry.term, 0x01000193)
   return Math.imul(hash ^ (entry.data ?? -1), 0x01000193)

@@ -19,8 +19,8 @@ export class Nemesis {
   /** Faults that took effect, by kind. */
   readonly counts: Map<FaultKind, number> = new Map()
   #running = true
-  /** Identifies the current network partition, so that the end of an earlier one does not heal it. */
-  #partition = 0
+  /** Identifies the current network partition, so that the timer of an earlier partition does not heal this one. */
+  #partitionId = 0
 
   constructor(cluster: Cluster, operator: Operator) {
     this.#cluster = cluster
@@ -35,7 +35,7 @@ export class Nemesis {
       const kind = this.#random.pick(options.faults)
       if (this.#inject(kind)) {
         this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
-        this.#cluster.note(null, () => `---- ${kind}`)
+        this.#cluster.logEvent(null, () => `---- ${kind}`)
       }
       this.start()
     })
@@ -44,7 +44,7 @@ export class Nemesis {
   /** Stops injecting faults. Active faults last until the healing phase. */
   stop(): void {
     this.#running = false
-    this.#partition++
+    this.#partitionId++
   }
 
   /** Injects one fault. Returns whether it took effect. */
@@ -81,15 +81,15 @@ export class Nemesis {
   }
 
   /** Picks a running node, with a bias towards leaders. */
-  #victim(): SimNode | null {
+  #pickVictim(): SimNode | null {
     const nodes = this.#cluster.running().filter((node) => !node.stalled)
     if (nodes.length === 0) return null
-    const leading = nodes.filter((node) => node.leads)
+    const leading = nodes.filter((node) => node.isLeader)
     return leading.length > 0 && this.#random.chance(0.4) ? this.#random.pick(leading) : this.#random.pick(nodes)
   }
 
   #injectNodeFault(kind: FaultKind): boolean {
-    const node = this.#victim()
+    const node = this.#pickVictim()
     if (node === null) return false
     const { timeline } = this.#cluster
     const random = this.#random
@@ -141,8 +141,8 @@ export class Nemesis {
 
   #powerLoss(): boolean {
     if (this.#cluster.options.memoryAcks) {
-      const node = this.#victim()
-      if (node === null || !this.#operator.mayLose(node.id)) return false
+      const node = this.#pickVictim()
+      if (node === null || !this.#operator.mayLoseData(node.id)) return false
       this.#cluster.losePower(node)
       this.#restartLater(node, this.#random.below(1500))
       return true
@@ -152,7 +152,7 @@ export class Nemesis {
   }
 
   #wipe(node: SimNode): boolean {
-    if (this.#cluster.nodes.size > 40 || !this.#operator.mayLose(node.id)) return false
+    if (this.#cluster.nodes.size > 40 || !this.#operator.mayLoseData(node.id)) return false
     this.#cluster.crash(node)
     node.wiped = true
     this.#operator.replace(node.id)
@@ -160,10 +160,10 @@ export class Nemesis {
   }
 
   #skew(node: SimNode): void {
-    const usual = node.tickMs
-    node.tickMs = Math.max(10, Math.round(usual * this.#random.pick([0.25, 0.5, 2, 4])))
+    const normalTickMs = node.tickMs
+    node.tickMs = Math.max(10, Math.round(normalTickMs * this.#random.pick([0.25, 0.5, 2, 4])))
     this.#cluster.timeline.after(this.#random.between(500, 8000), () => {
-      if (this.#running) node.tickMs = usual
+      if (this.#running) node.tickMs = normalTickMs
     })
   }
 
@@ -196,15 +196,15 @@ export class Nemesis {
     if (ids.length < 2) return false
     network.heal()
     const cut = (from: number, to: number): void => network.cut(from, to)
-    const victim = this.#victim()?.id ?? ids[0]!
+    const victim = this.#pickVictim()?.id ?? ids[0]!
     if (kind === 'isolate') isolate(ids, victim, cut)
     else if (kind === 'halves') halves(ids, random, cut)
     else if (kind === 'ring') ring(ids, random, cut)
     else if (kind === 'bridge') bridge(ids, random, cut)
     else oneWay(ids, victim, random, cut)
-    const partition = ++this.#partition
+    const partition = ++this.#partitionId
     timeline.after(durationMs, () => {
-      if (this.#partition === partition) network.heal()
+      if (this.#partitionId === partition) network.heal()
     })
     return true
   }

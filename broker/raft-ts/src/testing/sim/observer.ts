@@ -20,6 +20,7 @@ import {
 } from './invariants/commits.ts'
 import {
   candidacyIsDurable,
+  checkVoteResponse,
   electedByMajority,
   laterLeadersHaveCommitted,
   leaderCompleteness,
@@ -32,17 +33,16 @@ import {
   transferTargetIsCaughtUp,
   voteIsDurable,
   voteOncePerTerm,
-  votesInMessage,
 } from './invariants/elections.ts'
 import {
-  boundedWindow,
+  appendSizeIsBounded,
   committedIsKept,
   flushedWithinWritten,
   logMatching,
-  notePromise,
   progressConsistent,
   promisedIsRecovered,
   promiseIsDurable,
+  recordPromise,
   snapshotIsCommitted,
 } from './invariants/logs.ts'
 import { oneChangeAtATime } from './invariants/membership.ts'
@@ -59,7 +59,10 @@ export class Observer {
   readonly #proposalsMayRepeat: boolean
   readonly #messageMaxBytes: number
   readonly #electionTicks: number
-  /** False with quiescence, because the check counts ticks and quiescent groups have none. */
+  /**
+   * Whether to check that a leader keeps hearing from a majority. False if quiescence is enabled, because the check
+   * counts ticks and quiescent groups have none.
+   */
   readonly #checksQuorum: boolean
   /** The term that each node last reported, to check that a pre-vote does not change it. */
   readonly #softTerms: Map<number, number> = new Map()
@@ -75,61 +78,62 @@ export class Observer {
     this.#messageMaxBytes = options.raft.maxBytesPerMessage ?? Number.POSITIVE_INFINITY
   }
 
-  /** A node has started: its observed state is read from its disk. */
-  started(node: SimNode): void {
+  /** Resets the observed state of a node that has started, from its disk. */
+  onStart(node: SimNode): void {
     const { hardState } = node.disk.durable
     node.term = hardState?.term ?? 0
     node.vote = hardState?.vote ?? null
-    node.leads = false
+    node.isLeader = false
     node.ticks = 0
-    node.configuredAt = 0
-    node.heardAt.clear()
+    node.configuredAtTick = 0
+    node.lastHeardTicks.clear()
     node.commit = node.raw!.commit
     this.#softTerms.set(node.id, node.term)
     if (node.commit > node.disk.written.startPosition()) committedIsImmutable(this.#ledger, node, node.commit)
   }
 
   /** A message has reached a node. */
-  heard(node: SimNode, message: Message<number>): void {
-    node.heardAt.set(message.from, node.ticks)
+  onMessageReceived(node: SimNode, message: Message<number>): void {
+    node.lastHeardTicks.set(message.from, node.ticks)
   }
 
-  /** A configuration has taken effect at a node: new members get a full timeout to be heard from. */
-  configured(node: SimNode, before: ConfState, after: ConfState): void {
-    node.configuredAt = node.ticks
-    for (const id of [...after.voters, ...after.learners]) if (!isVoter(before, id)) node.heardAt.set(id, node.ticks)
+  /** Records that a configuration has taken effect at a node. New members count as just heard from. */
+  onConfChange(node: SimNode, before: ConfState, after: ConfState): void {
+    node.configuredAtTick = node.ticks
+    for (const id of [...after.voters, ...after.learners])
+      if (!isVoter(before, id)) node.lastHeardTicks.set(id, node.ticks)
   }
 
-  /** A node's time has advanced; it does not advance on a quiescent node. */
-  ticked(node: SimNode): void {
+  /** Counts a tick of a node. Not called for a quiescent node. */
+  onTick(node: SimNode): void {
     node.ticks++
-    if (node.leads && this.#checksQuorum) leaderHearsMajority(node, this.#electionTicks)
+    if (node.isLeader && this.#checksQuorum) leaderHearsMajority(node, this.#electionTicks)
   }
 
   /** Checks a quiescent node after a tick that caused no work. */
-  silent(node: SimNode): void {
+  onQuiescentTick(node: SimNode): void {
     const leader = this.#nodes.get(node.raw!.leaderId ?? node.id)
     if (leader === undefined || leader === node || leader.raw === null || leader.term !== node.term) return
     // A node that was removed while unreachable may stay quiescent permanently.
-    if (!leader.leads || !isMember(leader.app.confState, node.id)) return
+    if (!leader.isLeader || !isMember(leader.app.confState, node.id)) return
     if (leader.raw.status().quiescent) quiescentIsCaughtUp(node, leader)
   }
 
   /** A finished write has been reported. */
-  persisted(node: SimNode): void {
+  onWriteDurable(node: SimNode): void {
     flushedWithinWritten(node)
     progressConsistent(node)
   }
 
   /** A node reports its role. */
-  role(node: SimNode, state: SoftState): void {
+  onRoleChange(node: SimNode, state: SoftState): void {
     preVoteKeepsTerm(node, state.role, state.term, this.#softTerms.get(node.id) ?? 0)
     this.#softTerms.set(node.id, state.term)
-    node.leads = state.role === 'leader'
-    if (!node.leads) return
+    node.isLeader = state.role === 'leader'
+    if (!node.isLeader) return
     leaderIsVoter(node, node.app.confState)
-    // Every voter gets a full timeout from now to be heard from.
-    for (const id of this.#nodes.keys()) node.heardAt.set(id, node.ticks)
+    // Count every node as just heard from, so that the new leader has a full timeout to reach a majority.
+    for (const id of this.#nodes.keys()) node.lastHeardTicks.set(id, node.ticks)
     oneLeaderPerTerm(this.#ledger, node, state.term)
     voteOncePerTerm(this.#ledger, node.id, state.term, node.id)
     voteIsDurable(node, state.term, node.id)
@@ -138,17 +142,17 @@ export class Observer {
   }
 
   /** Checks a node that has ended its recovery after a power loss. */
-  recovered(node: SimNode): void {
-    if (!node.leads) promisedIsRecovered(this.#ledger, node)
+  onRecovered(node: SimNode): void {
+    if (!node.isLeader) promisedIsRecovered(this.#ledger, node)
   }
 
   /** A node requests a write; called before the write. */
-  persist(node: SimNode, request: PersistRequest<number>): void {
+  beforeWrite(node: SimNode, request: PersistRequest<number>): void {
     committedIsKept(node, request)
     snapshotIsCommitted(this.#ledger, node, request)
     if (request.hardState === null) return
     termHasCandidate(this.#ledger, node, request.hardState)
-    if (request.hardState.term > node.term) node.heardAt.clear()
+    if (request.hardState.term > node.term) node.lastHeardTicks.clear()
     termAndVoteMonotonic(node, request.hardState)
   }
 
@@ -160,10 +164,10 @@ export class Observer {
 
   /** A message leaves a node. */
   message(node: SimNode, message: Message<number>): void {
-    votesInMessage(this.#ledger, node, message)
-    notePromise(node, message)
+    checkVoteResponse(this.#ledger, node, message)
+    recordPromise(node, message)
     promiseIsDurable(this.#ledger, node, message, this.#nodes.get(message.to))
-    boundedWindow(node, message, this.#messageMaxBytes)
+    appendSizeIsBounded(node, message, this.#messageMaxBytes)
     candidacyIsDurable(node, message)
     transferTargetIsCaughtUp(node, message, this.#nodes.get(message.to))
   }
@@ -174,12 +178,12 @@ export class Observer {
     if (commit === node.commit) return
     const ledger = this.#ledger
     commitMonotonic(node, commit)
-    if (commit > ledger.committedEnd) this.#extend(node, commit)
+    if (commit > ledger.committedEnd) this.#extendCommittedLog(node, commit)
     committedIsImmutable(ledger, node, commit)
     node.commit = commit
   }
 
-  #extend(node: SimNode, commit: number): void {
+  #extendCommittedLog(node: SimNode, commit: number): void {
     const ledger = this.#ledger
     const { written } = node.disk
     const status = node.raw!.status()

@@ -35,7 +35,7 @@ export class Operator {
   leader(): SimNode | null {
     let best: SimNode | null = null
     for (const node of this.#cluster.nodes.values()) {
-      if (node.up && node.leads && !node.stalled && (best === null || node.term > best.term)) best = node
+      if (node.up && node.isLeader && !node.stalled && (best === null || node.term > best.term)) best = node
     }
     return best
   }
@@ -45,7 +45,7 @@ export class Operator {
     const leader = this.leader()
     if (leader === null) return false
     const confState = leader.app.confState
-    const change = isJoint(confState) ? LEAVE : this.#drawChange(confState)
+    const change = isJoint(confState) ? LEAVE_JOINT : this.#drawChange(confState)
     return change !== null && this.propose(leader, change)
   }
 
@@ -60,7 +60,7 @@ export class Operator {
       const proposeResult = raw.proposeConfChange(change)
       accepted = proposeResult.kind === 'accepted'
       if (accepted) removalKeepsLiveMajority(leader, before, result.confState, this.#cluster.options.electionTicks)
-      this.#cluster.note(leader.id, () => `is asked for ${showConf(result.confState)}: ${proposeResult.kind}`)
+      this.#cluster.logEvent(leader.id, () => `is asked for ${showConf(result.confState)}: ${proposeResult.kind}`)
     })
     if (accepted) this.#proposed = [...this.#proposed, result.confState].slice(-PROPOSED_COUNT_MAX)
     return accepted
@@ -69,7 +69,7 @@ export class Operator {
   /** Proposes leaving the joint configuration if it does not have `autoLeave`. */
   leaveJoint(leader: SimNode): void {
     const { confState } = leader.app
-    if (isJoint(confState) && !confState.autoLeave) this.propose(leader, LEAVE)
+    if (isJoint(confState) && !confState.autoLeave) this.propose(leader, LEAVE_JOINT)
   }
 
   /** Transfers leadership to a random voter. */
@@ -94,7 +94,7 @@ export class Operator {
     durable.saveConfState(confState, confPosition)
     durable.compactTo(at)
     written.compactTo(at)
-    this.#cluster.note(node.id, () => `drops its log below ${at}`)
+    this.#cluster.logEvent(node.id, () => `drops its log below ${at}`)
     return true
   }
 
@@ -102,28 +102,28 @@ export class Operator {
    * Whether a node may lose its disk or entries on it: every current or proposed configuration must keep a majority of
    * voters that have lost nothing.
    */
-  mayLose(id: NodeId): boolean {
+  mayLoseData(id: NodeId): boolean {
     const nodes = [...this.#cluster.nodes.values()]
     const confStates = nodes.filter((node) => !node.wiped).map((node) => node.app.confState)
     return [...confStates, ...this.#proposed].every((confState) => this.#hasQuorum(confState, id))
   }
 
   /** Replaces a node whose disk is lost by a new one, which joins as a learner first. */
-  replace(lost: NodeId): void {
+  replace(lostId: NodeId): void {
     const id = this.#nextId++
     this.#ensureNode(id)
-    this.#retry(() => this.#replaceStep(lost, id), 60)
+    this.#retry(() => this.#replaceStep(lostId, id), 60)
   }
 
-  /** Does the next step of a replacement. Returns true once nothing is left to do. */
-  #replaceStep(lost: NodeId, id: NodeId): boolean {
+  /** Proposes the next step of a replacement. Returns true once the replacement is complete. */
+  #replaceStep(lostId: NodeId, id: NodeId): boolean {
     const leader = this.leader()
     if (leader === null) return false
     const { confState } = leader.app
     if (isJoint(confState)) return false
     if (!isMember(confState, id)) this.propose(leader, singleStepChange('add-learner', id))
     else if (!isVoter(confState, id)) this.propose(leader, singleStepChange('add-voter', id))
-    else if (isMember(confState, lost)) this.propose(leader, singleStepChange('remove', lost))
+    else if (isMember(confState, lostId)) this.propose(leader, singleStepChange('remove', lostId))
     else return true
     return false
   }
@@ -136,16 +136,20 @@ export class Operator {
     })
   }
 
-  #hasQuorum(confState: ConfState, lostToo: NodeId | null): boolean {
+  /**
+   * Whether a majority of the voters still has its disk. If `nextLostId` is given, that node and all recovering nodes
+   * also count as lost.
+   */
+  #hasQuorum(confState: ConfState, nextLostId: NodeId | null): boolean {
     return [confState.voters, confState.votersOutgoing].every((voters) => {
-      const left = voters.filter((id) => id !== lostToo && !this.#isLost(id, lostToo !== null))
-      return voters.length === 0 || left.length >= majorityOf(voters.length)
+      const intactVoters = voters.filter((id) => id !== nextLostId && !this.#isLost(id, nextLostId !== null))
+      return voters.length === 0 || intactVoters.length >= majorityOf(voters.length)
     })
   }
 
-  #isLost(id: NodeId, isStrict: boolean): boolean {
+  #isLost(id: NodeId, countsRecoveringAsLost: boolean): boolean {
     const node = this.#cluster.nodes.get(id)
-    return node !== undefined && (node.wiped || (isStrict && node.disk.durable.isRecovering))
+    return node !== undefined && (node.wiped || (countsRecoveringAsLost && node.disk.durable.isRecovering))
   }
 
   /** Starts a node for an id that has none yet. */
@@ -196,7 +200,7 @@ export class Operator {
 }
 
 /** Leaves a joint configuration. */
-const LEAVE: ConfChange = { transition: 'auto', steps: [] }
+const LEAVE_JOINT: ConfChange = { transition: 'auto', steps: [] }
 
 function singleStepChange(kind: ConfChangeStep['kind'], id: NodeId): ConfChange {
   return { transition: 'auto', steps: [{ kind, id }] }

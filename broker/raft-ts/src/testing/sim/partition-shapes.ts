@@ -10,14 +10,14 @@ export type Cut = (from: NodeId, to: NodeId) => void
 
 /** Cuts one node off from all others. */
 export function isolate(ids: readonly NodeId[], victim: NodeId, cut: Cut): void {
-  for (const id of ids) if (id !== victim) both(cut, id, victim)
+  for (const id of ids) if (id !== victim) cutBothDirections(cut, id, victim)
 }
 
 /** Splits the nodes into two disconnected sides; the smaller one has at least one node. */
 export function halves(ids: readonly NodeId[], random: Random, cut: Cut): void {
   const order = random.shuffled(ids)
   const size = Math.max(1, order.length >> 1)
-  for (let i = 0; i < size; i++) for (let j = size; j < order.length; j++) both(cut, order[i]!, order[j]!)
+  for (let i = 0; i < size; i++) for (let j = size; j < order.length; j++) cutBothDirections(cut, order[i]!, order[j]!)
 }
 
 /** Connects each node only to its neighbours in a ring, so that the nodes see different, overlapping majorities. */
@@ -28,7 +28,7 @@ export function ring(ids: readonly NodeId[], random: Random, cut: Cut): void {
   for (let i = 0; i < count; i++) {
     for (let j = i + 1; j < count; j++) {
       const distance = Math.min(j - i, count - (j - i))
-      if (distance > reach) both(cut, order[i]!, order[j]!)
+      if (distance > reach) cutBothDirections(cut, order[i]!, order[j]!)
     }
   }
 }
@@ -37,20 +37,21 @@ export function ring(ids: readonly NodeId[], random: Random, cut: Cut): void {
 export function bridge(ids: readonly NodeId[], random: Random, cut: Cut): void {
   const order = random.shuffled(ids)
   const size = (order.length - 1) >> 1
-  for (let i = 1; i <= size; i++) for (let j = size + 1; j < order.length; j++) both(cut, order[i]!, order[j]!)
+  for (let i = 1; i <= size; i++)
+    for (let j = size + 1; j < order.length; j++) cutBothDirections(cut, order[i]!, order[j]!)
 }
 
 /** Cuts either all outgoing or all incoming links of one node. */
 export function oneWay(ids: readonly NodeId[], victim: NodeId, random: Random, cut: Cut): void {
-  const mute = random.chance(0.5)
+  const cutsOutgoing = random.chance(0.5)
   for (const id of ids) {
     if (id === victim) continue
-    if (mute) cut(victim, id)
+    if (cutsOutgoing) cut(victim, id)
     else cut(id, victim)
   }
 }
 
-function both(cut: Cut, a: NodeId, b: NodeId): void {
+function cutBothDirections(cut: Cut, a: NodeId, b: NodeId): void {
   cut(a, b)
   cut(b, a)
 }

@@ -2,7 +2,7 @@
  * The simulator's own random number generator: small, fast, and the same on every machine.
  *
  * Algorithm: sfc32, seeded through splitmix32. Streams made with different labels from one seed do not overlap in
- * practice, so that drawing more in one place does not change what happens in another.
+ * practice. Each component has its own stream, so that extra draws in one component do not affect the others.
  */
 
 /** A deterministic stream of numbers. */

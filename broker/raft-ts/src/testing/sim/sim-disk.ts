@@ -21,8 +21,9 @@ export class SimDisk {
   /** Everything that has been synced. */
   readonly durable: MemoryStorage<number>
   #queue: PersistRequest<number>[] = []
-  #syncing = 0
-  #unsynced: HardState | null = null
+  #syncingWriteCount = 0
+  /** The latest hard state from a write that needed no sync. It becomes durable with the next sync. */
+  #unsyncedHardState: HardState | null = null
   /** Whether entries that a power loss may lose are reported as durable. */
   readonly #memoryAcks: boolean
   /** End of the part of the log that is guaranteed to survive a power loss. */
@@ -36,12 +37,12 @@ export class SimDisk {
   }
 
   /** True while a sync is in flight. */
-  get busy(): boolean {
-    return this.#syncing > 0
+  get isSyncing(): boolean {
+    return this.#syncingWriteCount > 0
   }
 
   /** True if something waits to be synced. */
-  get pending(): boolean {
+  get hasPendingWrites(): boolean {
     return this.#queue.length > 0
   }
 
@@ -63,24 +64,24 @@ export class SimDisk {
   beginSync(all: boolean): void {
     let count = all ? this.#queue.length : 1
     while (count < this.#queue.length && !this.#queue[count]!.mustSync) count++
-    this.#syncing = count
+    this.#syncingWriteCount = count
   }
 
-  /** The sync is done. Returns the writes that are complete, oldest first. */
+  /** Ends the sync. Returns the writes that it covered, oldest first. */
   endSync(): PersistRequest<number>[] {
-    const done = this.#queue.splice(0, this.#syncing)
-    this.#syncing = 0
+    const done = this.#queue.splice(0, this.#syncingWriteCount)
+    this.#syncingWriteCount = 0
     return done
   }
 
   /** Makes one completed write durable; to be called for each, in order. */
   makeDurable(request: PersistRequest<number>): void {
     if (!request.mustSync) {
-      if (request.hardState !== null) this.#unsynced = request.hardState
+      if (request.hardState !== null) this.#unsyncedHardState = request.hardState
       return
     }
-    if (this.#unsynced !== null) this.durable.hardState = this.#unsynced
-    this.#unsynced = null
+    if (this.#unsyncedHardState !== null) this.durable.hardState = this.#unsyncedHardState
+    this.#unsyncedHardState = null
     this.durable.write(request)
     const mustSurvivePowerLoss = request.snapshot !== null || request.entries.some(({ kind }) => kind === 'config')
     if (mustSurvivePowerLoss) this.#syncedEnd = this.durable.endPosition()
@@ -88,12 +89,12 @@ export class SimDisk {
   }
 
   /** Simulates a power loss: like {@link crash}, but entries that were acknowledged from memory may also be lost. */
-  losePower(random: Random, survival: number): SimDisk {
-    const surviving = this.crash(random, survival).durable
+  losePower(random: Random, survivalProbability: number): SimDisk {
+    const surviving = this.crash(random, survivalProbability).durable
     const start = surviving.startPosition()
     const end = surviving.endPosition()
-    const kept = Math.min(Math.max(start, this.#syncedEnd), end)
-    surviving.truncateTo(surviving.boundaryAtOrBelow(random.between(kept, end)))
+    const guaranteedEnd = Math.min(Math.max(start, this.#syncedEnd), end)
+    surviving.truncateTo(surviving.boundaryAtOrBelow(random.between(guaranteedEnd, end)))
     surviving.isRecovering ||= this.mayForget
     const { hardState } = surviving
     // A commit position is only stored for what is synced.
@@ -103,7 +104,7 @@ export class SimDisk {
   }
 
   /** Clears the recovery flag, because the node has recovered its acknowledged entries or has become leader. */
-  recovered(): void {
+  markRecovered(): void {
     this.durable.isRecovering = false
     this.written.isRecovering = false
   }
@@ -111,25 +112,26 @@ export class SimDisk {
   /**
    * Simulates a crash. Returns the disk that the node sees after its restart.
    *
-   * @param survival probability that each write in flight survives; the first that does not may be torn.
+   * @param survivalProbability probability that each write in flight survives; the first that does not may be torn.
    */
-  crash(random: Random, survival: number): SimDisk {
+  crash(random: Random, survivalProbability: number): SimDisk {
     const surviving = this.durable.clone()
-    if (this.#unsynced !== null && random.chance(survival)) surviving.hardState = this.#unsynced
-    let voted = surviving.hardState
+    if (this.#unsyncedHardState !== null && random.chance(survivalProbability))
+      surviving.hardState = this.#unsyncedHardState
+    let hardStateOnDisk = surviving.hardState
     for (const request of this.#queue) {
-      if (!random.chance(survival)) break
-      voted = request.hardState ?? voted
+      if (!random.chance(survivalProbability)) break
+      hardStateOnDisk = request.hardState ?? hardStateOnDisk
     }
     for (const request of this.#queue) {
-      if (random.chance(survival)) {
+      if (random.chance(survivalProbability)) {
         surviving.write(request)
         continue
       }
-      if (random.chance(survival)) tear(surviving, request, random)
+      if (random.chance(survivalProbability)) tear(surviving, request, random)
       break
     }
-    surviving.hardState = reconcile(voted, surviving)
+    surviving.hardState = reconcile(hardStateOnDisk, surviving)
     return new SimDisk(surviving, this.#memoryAcks, this.#syncedEnd)
   }
 }
@@ -137,8 +139,8 @@ export class SimDisk {
 /** Tears an unfinished write: only some of its entries survive. */
 function tear(surviving: MemoryStorage<number>, request: PersistRequest<number>, random: Random): void {
   if (request.snapshot !== null) return
-  const kept = random.below(request.entries.length + 1)
-  surviving.write({ ...request, entries: request.entries.slice(0, kept), hardState: null })
+  const keptCount = random.below(request.entries.length + 1)
+  surviving.write({ ...request, entries: request.entries.slice(0, keptCount), hardState: null })
 }
 
 /**
@@ -149,11 +151,12 @@ function tear(surviving: MemoryStorage<number>, request: PersistRequest<number>,
  *   together with the entry, so no vote in it can have been sent.
  * - The commit position is never taken from a write whose entries were lost.
  */
-function reconcile(voted: HardState | null, surviving: MemoryStorage<number>): HardState | null {
+function reconcile(hardStateOnDisk: HardState | null, surviving: MemoryStorage<number>): HardState | null {
   const logTerm = surviving.termAt(surviving.endPosition())
   invariant(typeof logTerm === 'number', 'a log knows the term of its end')
   const { hardState } = surviving
-  const newest = voted !== null && voted.term >= (hardState?.term ?? 0) ? voted : hardState
+  const newest =
+    hardStateOnDisk !== null && hardStateOnDisk.term >= (hardState?.term ?? 0) ? hardStateOnDisk : hardState
   if (newest === null && logTerm === 0) return null
   const { term, vote } = newest ?? { term: 0, vote: null }
   const commit = hardState?.commit ?? 0

@@ -12,13 +12,14 @@ import type { Timeline } from './timeline.ts'
 
 /** Maximum delay of a late message, in milliseconds. */
 export const LATE_MAX_MS = 10_000
+/** Upper bound of node ids. The key of a link is `from * ID_RANGE + to`. */
 const ID_RANGE = 1024
 
 /** Callbacks for messages that arrive or are lost. */
 export interface NetworkCallbacks {
   arrived(message: Message<number>): void
   lost(message: Message<number>): void
-  /** A snapshot message with state is sent. */
+  /** Called for a snapshot message that has data. The callee must transfer the data in chunks. */
   snapshotSent(message: SnapshotMessage): void
 }
 
@@ -30,7 +31,7 @@ export class SimNetwork {
   readonly #timeline: Timeline
   readonly #random: Random
   readonly #callbacks: NetworkCallbacks
-  readonly #cut: Set<number> = new Set()
+  readonly #cutLinks: Set<number> = new Set()
   /** When the last message of each ordered link arrives. */
   readonly #lastArrival: Map<number, number> = new Map()
 
@@ -43,17 +44,17 @@ export class SimNetwork {
 
   /** True if nothing sent by `from` reaches `to`. */
   isCut(from: NodeId, to: NodeId): boolean {
-    return this.#cut.has(from * ID_RANGE + to)
+    return this.#cutLinks.has(from * ID_RANGE + to)
   }
 
   /** Cuts the link in one direction. */
   cut(from: NodeId, to: NodeId): void {
-    this.#cut.add(from * ID_RANGE + to)
+    this.#cutLinks.add(from * ID_RANGE + to)
   }
 
-  /** Every link works again. */
+  /** Restores all cut links. */
   heal(): void {
-    this.#cut.clear()
+    this.#cutLinks.clear()
   }
 
   /** Sends a message. Some time later it arrives once, twice, or not at all. */

@@ -2,7 +2,7 @@
  * One simulated process: a RawNode, its disk, the application's state, and what the observer remembers of it.
  *
  * A node that is down has no `raw`, and restarts from its disk. The fields below the comment "Observed" are used only
- * by the invariant checks. Those that record a promise to other nodes survive restarts.
+ * by the invariant checks. Observed fields that record a promise to other nodes survive restarts.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../core/ids.ts'
@@ -45,13 +45,14 @@ export class SimNode {
   /** Time of a tick on this node's own clock, in milliseconds. */
   tickMs: number
   priority: number
-  /** Events deferred while the node is paused. */
+  /** Events deferred while the node is stalled (paused); null if it is not stalled. */
   backlog: (() => void)[] | null = null
-  /** Committed and not applied yet. */
-  applying: Committed<number>[] = []
-  applyPlanned = false
+  /** Batches of entries that are committed but not applied yet. */
+  unappliedBatches: Committed<number>[] = []
+  isApplyScheduled = false
   /** Time until which its disk is slow. */
   slowDiskUntilMs = 0
+  /** Whether the next sync fails, which crashes the node. */
   diskFails = false
   /** Whether the node's disk was wiped. It never returns under this id. */
   wiped = false
@@ -61,16 +62,16 @@ export class SimNode {
 
   // Observed.
   commit: Position = 0
-  leads = false
+  isLeader = false
   /** The match position that it last acknowledged to a leader. */
   promised: { readonly term: Term; readonly end: Position } = { term: 0, end: 0 }
   term: Term = 0
   vote: NodeId | null = null
   /** Ticks since the last start, and the tick at which each other node was last heard from in the present term. */
   ticks = 0
-  readonly heardAt: Map<NodeId, number> = new Map()
+  readonly lastHeardTicks: Map<NodeId, number> = new Map()
   /** The tick at which its configuration came into force. */
-  configuredAt = 0
+  configuredAtTick = 0
 
   constructor(id: NodeId, disk: SimDisk, confState: ConfState, tickMs: number, priority: number) {
     this.id = id

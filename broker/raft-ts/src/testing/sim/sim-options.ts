@@ -40,17 +40,17 @@ export type FaultKind = (typeof FAULT_KINDS)[number]
 export interface LinkOptions {
   /** Probability that a message is lost. */
   readonly loss: number
-  /** Probability that it arrives twice. */
+  /** Probability that a message arrives twice. */
   readonly duplication: number
   /** Longest usual delay, in milliseconds; the shortest is 1. */
   readonly delayMaxMs: number
-  /** Probability that it arrives up to ten seconds late, perhaps after a restart of either side. */
+  /** Probability that a message arrives up to ten seconds late, perhaps after a restart of either side. */
   readonly late: number
   /** Messages of one link stay in order, late ones and duplicates excepted. */
   readonly ordered: boolean
 }
 
-/** One run. Everything in it follows from `seed`. */
+/** The options of one run, all derived from `seed`. */
 export interface SimOptions {
   readonly seed: number
   readonly voterCount: number
@@ -68,27 +68,27 @@ export interface SimOptions {
   readonly payloadMaxBytes: number
   /** Whether some nodes have a lower election priority. */
   readonly priorities: boolean
-  /** The storage serves reads from what is still being written, instead of only from what is durable. */
+  /** Whether the storage also serves reads from writes in flight, instead of only from durable data. */
   readonly readsSeeCache: boolean
   /** Probability that a read of entries returns `pending`. */
   readonly coldReads: number
-  /** The storage knows only some of the boundaries between entries. */
+  /** Whether the storage knows only some of the boundaries between entries. */
   readonly coarseBoundaries: boolean
   /** Longest time to apply what was committed, in milliseconds; 0 = immediately. */
   readonly applyMaxMs: number
   /** Longest usual time of a sync, in milliseconds. */
   readonly syncMaxMs: number
-  /** Writes that wait while another is being synced are synced together. */
+  /** Whether one sync covers all writes that were queued during the previous sync. */
   readonly groupCommit: boolean
   /** Probability that a write in flight survives a crash, in whole or torn. */
   readonly survival: number
-  /** Entries are acknowledged from memory. Only a minority of the voters loses them at a time. */
+  /** Whether entries are acknowledged before an fsync. Only a minority of the voters loses them at a time. */
   readonly memoryAcks: boolean
-  /** A lost message is sometimes noticed by its sender. */
+  /** Whether some lost messages are reported to their sender with `reportUnreachable`. */
   readonly reportsUnreachable: boolean
-  /** Probability that `mayStand` defers an election that is due. */
+  /** Probability that the Raft option `mayStand` returns false, which defers an election that is due. */
   readonly heldBack: number
-  /** A node restarts knowing how far it had applied, instead of applying its log again. */
+  /** Whether a restarted node resumes at its applied position, instead of applying its log again. */
   readonly rememberApplied: boolean
   readonly link: LinkOptions
   /** The kinds of faults to inject. Listing a kind several times makes it more frequent. */
@@ -97,7 +97,7 @@ export interface SimOptions {
   readonly faultEveryMs: number
   readonly proposeEveryMs: number
   readonly readEveryMs: number
-  /** After the faults the group must become quiescent before anything more is proposed. */
+  /** Whether, after the faults, the group must become quiescent before anything more is proposed. */
   readonly restsFirst: boolean
 }
 
@@ -164,7 +164,10 @@ function drawRaftOptions(random: Random, checkQuorum: boolean, quiescent: boolea
   }
 }
 
-/** Uses a separate random stream, so that older seeds keep all their other options. */
+/**
+ * Adds a random `commitNews` option, which selects how followers learn of a new commit position. It is drawn from a
+ * separate random stream, so that it does not change the other options of a seed.
+ */
 function withCommitNews(seed: number, raft: Partial<RaftOptions<number>>): Partial<RaftOptions<number>> {
   const isCarried = raft.batchAppends !== false && new Random(seed, 10).chance(0.5)
   return { ...raft, commitNews: isCarried ? 'carried' : 'at-once' }

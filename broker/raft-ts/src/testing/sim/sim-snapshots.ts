@@ -26,14 +26,15 @@ export interface TransferHost {
   readonly random: Random
   node(id: NodeId): SimNode | undefined
   /** Runs a task at a node that is up: now, or when it resumes from a pause. */
-  at(node: SimNode, run: () => void): void
+  runAt(node: SimNode, run: () => void): void
   /** Runs a task later, unless the node restarts first. */
   after(node: SimNode, delayMs: number, run: () => void): void
-  /** Everything has arrived: the message may be handled. */
-  complete(message: SnapshotMessage): void
+  /** Delivers the snapshot message to its receiver, once all chunks have arrived. */
+  deliver(message: SnapshotMessage): void
   /** Reports the outcome to the sender. */
-  done(message: SnapshotMessage, ok: boolean): void
-  note(node: NodeId, text: () => string): void
+  reportOutcome(message: SnapshotMessage, ok: boolean): void
+  /** Adds a line to the trace. */
+  logEvent(node: NodeId, text: () => string): void
 }
 
 /** One attempt to transfer a snapshot to a node. */
@@ -41,10 +42,10 @@ export class SnapshotTransfer {
   readonly #host: TransferHost
   readonly #message: SnapshotMessage
   readonly #sender: SnapshotSender
-  readonly #incarnation: number
+  readonly #senderIncarnation: number
   /** The receiver's last known offset, and the offset at which the sender last resumed. */
   #receiverOffset = 0
-  #resumedAt = -1
+  #resumedOffset = -1
   #hasResponded = false
   #retryCount = 0
   #ended = false
@@ -61,19 +62,19 @@ export class SnapshotTransfer {
       random.between(20, 200),
       random.pick([1, 2, 4]),
     )
-    this.#incarnation = host.node(message.from)!.incarnation
+    this.#senderIncarnation = host.node(message.from)!.incarnation
   }
 
   start(): void {
-    this.#push()
-    this.#watch()
+    this.#sendChunks()
+    this.#scheduleRetry()
   }
 
-  #push(): void {
+  #sendChunks(): void {
     for (let chunk = this.#sender.next(); chunk !== null; chunk = this.#sender.next()) this.#sendChunk(chunk)
   }
 
-  #watch(): void {
+  #scheduleRetry(): void {
     const from = this.#host.node(this.#message.from)!
     this.#host.after(from, RETRY_MS, () => {
       if (this.#ended) return
@@ -86,8 +87,8 @@ export class SnapshotTransfer {
         this.#end(false)
         return
       }
-      this.#push()
-      this.#watch()
+      this.#sendChunks()
+      this.#scheduleRetry()
     })
   }
 
@@ -97,7 +98,7 @@ export class SnapshotTransfer {
     network.transmit(from, to, () => {
       const receiver = this.#host.node(to)
       if (receiver?.up !== true) return
-      this.#host.at(receiver, () => {
+      this.#host.runAt(receiver, () => {
         const result = this.#accept(receiver, chunk)
         network.transmit(to, from, () => this.#onResponse(result))
       })
@@ -107,7 +108,7 @@ export class SnapshotTransfer {
   #accept(receiver: SimNode, chunk: SnapshotChunk): ChunkResult {
     const result = receiver.snapshotReceiver.accept(chunk)
     const { position, term, offset, bytes } = chunk
-    this.#host.note(receiver.id, () => {
+    this.#host.logEvent(receiver.id, () => {
       const where = result.kind === 'complete' ? '' : ` ${result.nextOffset}`
       return `gets bytes ${offset}..${offset + bytes.length} of the state at ${position}@${term}: ${result.kind}${where}`
     })
@@ -118,14 +119,14 @@ export class SnapshotTransfer {
       'snapshot-whole',
       () => `${receiver.id} reassembles ${position}@${term} incorrectly`,
     )
-    this.#host.complete(this.#message)
+    this.#host.deliver(this.#message)
     return result
   }
 
   #onResponse(result: ChunkResult): void {
     const from = this.#host.node(this.#message.from)
-    if (this.#ended || from?.up !== true || from.incarnation !== this.#incarnation) return
-    this.#host.at(from, () => this.#handleResponse(result))
+    if (this.#ended || from?.up !== true || from.incarnation !== this.#senderIncarnation) return
+    this.#host.runAt(from, () => this.#handleResponse(result))
   }
 
   #handleResponse(result: ChunkResult): void {
@@ -137,18 +138,18 @@ export class SnapshotTransfer {
       const { nextOffset } = result
       if (result.kind === 'more') this.#sender.acknowledge(nextOffset)
       // All chunks after a missing one report the same gap. Resume only once, or the chunks sent would multiply.
-      else if (nextOffset !== this.#resumedAt) {
-        this.#resumedAt = nextOffset
+      else if (nextOffset !== this.#resumedOffset) {
+        this.#resumedOffset = nextOffset
         this.#sender.resumeAt(nextOffset)
       }
       this.#receiverOffset = nextOffset
-      this.#push()
+      this.#sendChunks()
     }
   }
 
   #end(ok: boolean): void {
     this.#ended = true
-    this.#host.done(this.#message, ok)
+    this.#host.reportOutcome(this.#message, ok)
   }
 }
 

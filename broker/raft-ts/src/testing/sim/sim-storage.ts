@@ -13,7 +13,7 @@ export interface SimStorageSource {
   readonly log: MemoryStorage<number>
   /** The newest state of the application as a snapshot, if one can be made now. */
   snapshot(): Snapshot | 'unavailable'
-  /** Whether this read returns `pending`. If so, `loaded` is called later. */
+  /** Whether this read returns `pending`. If so, `markLoaded` is called later. */
   mustLoad(): boolean
   /** Whether the storage knows only some of the boundaries between entries. */
   readonly coarse: boolean
@@ -34,8 +34,8 @@ export class SimStorage implements RaftStorage<number> {
     this.#readsAreCached = false
   }
 
-  /** The pending entries are loaded: the next read returns them. */
-  loaded(): void {
+  /** Marks the pending entries as loaded, so that the next read returns them. */
+  markLoaded(): void {
     this.#loading = false
     this.#readsAreCached = true
   }
@@ -55,8 +55,8 @@ export class SimStorage implements RaftStorage<number> {
     return log.entries(from, to, maxBytes)
   }
 
-  /** Undoes `loaded`, so that reads may return `pending` again. */
-  cool(): void {
+  /** Undoes `markLoaded`, so that reads may return `pending` again. */
+  evictCache(): void {
     this.#readsAreCached = false
   }
 

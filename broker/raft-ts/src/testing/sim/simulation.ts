@@ -1,5 +1,5 @@
 /**
- * One seed, from an empty group to a healed one.
+ * Runs the simulation for one seed.
  *
  * Faults are injected for a minute while clients work; then all faults end and the group must recover. The invariants
  * are checked after every event of both phases.
@@ -43,7 +43,7 @@ export function simulate(seedOrOptions: number | SimOptions, trace: SimTrace | n
   let violation: InvariantViolation | null = null
   let recoveryMs: number | null = null
   try {
-    begin(cluster)
+    startInitialNodes(cluster)
     clients.start()
     nemesis.start()
     while (cluster.timeline.now < options.faultyMs && cluster.timeline.step()) {
@@ -55,7 +55,7 @@ export function simulate(seedOrOptions: number | SimOptions, trace: SimTrace | n
   } catch (error) {
     if (!(error instanceof InvariantViolation)) throw error
     violation = error
-    cluster.note(null, () => `**** ${error.message}`)
+    cluster.logEvent(null, () => `**** ${error.message}`)
   }
   return {
     seed: options.seed,
@@ -72,7 +72,7 @@ export function simulate(seedOrOptions: number | SimOptions, trace: SimTrace | n
   }
 }
 
-function begin(cluster: Cluster): void {
+function startInitialNodes(cluster: Cluster): void {
   const { voterCount, learnerCount, priorities, seed } = cluster.options
   const random = new Random(seed, 8)
   const ids = Array.from({ length: voterCount + learnerCount }, (_, i) => i + 1)

@@ -42,14 +42,14 @@ export class Timeline {
     const first = heap[0]
     if (first === undefined) return false
     const last = heap.pop()!
-    if (heap.length > 0) this.#sink(last)
+    if (heap.length > 0) this.#siftDown(last)
     this.now = Math.floor(first.key / SEQUENCE_RANGE)
     this.eventCount++
     first.run()
     return true
   }
 
-  #sink(event: Event): void {
+  #siftDown(event: Event): void {
     const heap = this.#heap
     const count = heap.length
     let at = 0

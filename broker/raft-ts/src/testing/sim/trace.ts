@@ -9,11 +9,11 @@ export interface SimTrace {
   describe(message: Message<number>): string
 }
 
-/** Makes a trace of whole lines. */
+/** Creates a trace that formats each event as one line, with its time and node, and passes it to `line`. */
 export function traceLines(line: (text: string) => void): SimTrace {
   const trace = (timeMs: number, node: NodeId | null, text: string): void => {
-    const who = node === null ? '' : `${node} `
-    line(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${who}${text}`)
+    const nodePrefix = node === null ? '' : `${node} `
+    line(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${nodePrefix}${text}`)
   }
   return Object.assign(trace, { describe })
 }

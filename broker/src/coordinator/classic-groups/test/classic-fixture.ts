@@ -44,7 +44,7 @@ export class ClassicFixture {
   }
 
   /** Sends a JoinGroup, by default for a new member that skips the MEMBER_ID_REQUIRED step. */
-  join(memberId = '', more: Partial<ClassicJoin> = {}): Reply<JoinResponse> {
+  join(memberId = '', overrides: Partial<ClassicJoin> = {}): Reply<JoinResponse> {
     const request: ClassicJoin = {
       groupId: this.groupId,
       memberId,
@@ -58,7 +58,7 @@ export class ClassicFixture {
       protocols: protocols('range'),
       requiresMemberId: false,
       canSkipAssignment: true,
-      ...more,
+      ...overrides,
     }
     return this.#exchange((requestId) => this.shard.classic.join(request, requestId, this.nowMs))
   }
@@ -80,16 +80,16 @@ export class ClassicFixture {
     })
   }
 
-  /** The error of a heartbeat, or null. */
-  beat(memberId: string, generation: number, instanceId: string | null = null): ErrorName | null {
+  /** Sends a heartbeat and returns its error, or null. */
+  heartbeat(memberId: string, generation: number, instanceId: string | null = null): ErrorName | null {
     return codeOf(
-      this.#note(this.shard.classic.heartbeat(this.groupId, { memberId, instanceId, generation }, this.nowMs)),
+      this.#recordResult(this.shard.classic.heartbeat(this.groupId, { memberId, instanceId, generation }, this.nowMs)),
     )
   }
 
   leave(...leaves: readonly (string | ClassicLeave)[]): (ErrorName | null)[] {
     const members = leaves.map((each) => (typeof each === 'string' ? { memberId: each, instanceId: null } : each))
-    const result = this.#note(this.shard.classic.leave(this.groupId, members, this.nowMs))
+    const result = this.#recordResult(this.shard.classic.leave(this.groupId, members, this.nowMs))
     if (result instanceof StratalogError) return [result.code]
     return result.response.map((error) => error?.code ?? null)
   }
@@ -109,15 +109,21 @@ export class ClassicFixture {
     const commits = [
       { topicId: TOPICS.byName.get('orders')!.topicId, partition: 0, offset, leaderEpoch: 1, metadata: '' },
     ]
-    const result = this.#note(this.shard.classic.commit(this.groupId, identity, commits, this.nowMs, transaction))
+    const result = this.#recordResult(
+      this.shard.classic.commit(this.groupId, identity, commits, this.nowMs, transaction),
+    )
     return result instanceof StratalogError ? result.code : (result.response[0]?.error?.code ?? null)
   }
 
   /** Sends a heartbeat for a member that uses server-side assignment. Without an epoch, the member joins. */
-  coordinated(memberId: string, memberEpoch = 0, owned: Assignment = EMPTY_ASSIGNMENT): Result<HeartbeatResponse> {
+  consumerHeartbeat(
+    memberId: string,
+    memberEpoch = 0,
+    owned: Assignment = EMPTY_ASSIGNMENT,
+  ): Result<HeartbeatResponse> {
     const subscription = memberEpoch === 0 ? subscribe(['orders']) : null
     const request = { groupId: this.groupId, memberId, memberEpoch, instanceId: '', subscription, owned }
-    return this.#note(this.shard.heartbeat({ ...request, stalls: [], address: '10.0.0.2:1000' }, this.nowMs))
+    return this.#recordResult(this.shard.heartbeat({ ...request, stalls: [], address: '10.0.0.2:1000' }, this.nowMs))
   }
 
   describeAll(): GroupDescription {
@@ -126,18 +132,18 @@ export class ClassicFixture {
     return description
   }
 
-  /** Advances the clock in steps of the coordinator's tick. */
-  pass(ms: number): void {
+  /** Advances the clock, and ticks the coordinator at each of its deadlines on the way. */
+  advanceTime(ms: number): void {
     const endMs = this.nowMs + ms
     for (let next = this.shard.nextDeadlineMs(); next !== null && next <= endMs; next = this.shard.nextDeadlineMs()) {
       this.nowMs = Math.max(this.nowMs, next)
-      for (const change of this.shard.tick(this.nowMs)) this.#take(change)
+      for (const change of this.shard.tick(this.nowMs)) this.#applyOutcome(change)
       this.shard.checkInvariants()
     }
     this.nowMs = endMs
   }
 
-  /** Fails over to another broker, which loads the written records. Parked requests are lost. */
+  /** Fails over to another broker, which loads the written records. Requests that await a response are lost. */
   failOver(): void {
     this.shard = new GroupShard(this.config)
     for (const record of this.log) {
@@ -145,19 +151,22 @@ export class ClassicFixture {
       this.shard.apply(decodeRecord(key, value) as GroupRecord)
     }
     this.#replies.clear()
-    for (const change of this.shard.becomeLeader(TOPICS, this.nowMs)) this.#take(change)
+    for (const change of this.shard.becomeLeader(TOPICS, this.nowMs)) this.#applyOutcome(change)
   }
 
   /**
    * Creates a stable group of `count` members.
    * @returns their ids, leader first, and the generation.
    */
-  stable(count: number, more: (i: number) => Partial<ClassicJoin> = () => ({})): { ids: string[]; generation: number } {
-    const first = Array.from({ length: count }, (_, i) => this.join('', more(i)))
+  createStableGroup(
+    count: number,
+    overrides: (i: number) => Partial<ClassicJoin> = () => ({}),
+  ): { ids: string[]; generation: number } {
+    const first = Array.from({ length: count }, (_, i) => this.join('', overrides(i)))
     // Members that completed a join on their own rejoin with the others.
     const replies = first.map((reply, i) => {
       if (reply.response === null || reply.response instanceof StratalogError) return reply
-      return count === 1 ? reply : this.join(reply.response.memberId, more(i))
+      return count === 1 ? reply : this.join(reply.response.memberId, overrides(i))
     })
     const joined = replies.map((reply) => joinedOf(reply))
     const { generation, leaderId, members } = joined.find((each) => each.memberId === each.leaderId)!
@@ -183,22 +192,22 @@ export class ClassicFixture {
     return description instanceof StratalogError ? 'gone' : description.state
   }
 
-  #exchange<Answer>(command: (requestId: number) => Result<null>): Reply<Answer> {
+  #exchange<Response>(command: (requestId: number) => Result<null>): Reply<Response> {
     const requestId = this.#requestId++
     const reply: { response: ClassicResponse['response'] | null } = { response: null }
     this.#replies.set(requestId, reply)
-    const result = this.#note(command(requestId))
+    const result = this.#recordResult(command(requestId))
     if (result instanceof StratalogError) reply.response = result
-    return reply as Reply<Answer>
+    return reply as Reply<Response>
   }
 
-  #note<Response>(result: Result<Response>): Result<Response> {
-    if (!(result instanceof StratalogError)) this.#take(result)
+  #recordResult<Response>(result: Result<Response>): Result<Response> {
+    if (!(result instanceof StratalogError)) this.#applyOutcome(result)
     this.shard.checkInvariants()
     return result
   }
 
-  #take({ records, classicResponses = [] }: Pick<Outcome<unknown>, 'records' | 'classicResponses'>): void {
+  #applyOutcome({ records, classicResponses = [] }: Pick<Outcome<unknown>, 'records' | 'classicResponses'>): void {
     this.log.push(...records)
     for (const { requestId, response } of classicResponses) {
       const reply = this.#replies.get(requestId)
@@ -215,7 +224,7 @@ export function protocols(...names: readonly string[]): ClassicJoin['protocols']
 
 /**
  * The join fields of a consumer.
- * @param owned the partitions that it keeps meanwhile, as cooperative members do.
+ * @param owned the partitions that it keeps during the rebalance, as cooperative members do.
  */
 export function consumer(owned: Assignment = EMPTY_ASSIGNMENT, ...names: readonly string[]): Partial<ClassicJoin> {
   const metadata = writeSubscription({ version: 1, topics: ['orders'], owned, generation: -1, rack: '' }, TOPICS)

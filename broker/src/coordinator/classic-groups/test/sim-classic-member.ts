@@ -23,20 +23,20 @@ export interface ClassicWorld extends TransactionalWorld {
   readonly topics: TopicCatalog
   /** Whether connections may break. */
   readonly isFaulty: boolean
-  /** Sends a request to the coordinator. `answer` runs when all earlier records are committed. */
+  /** Sends a request to the coordinator. `onResponse` runs when all earlier records are committed. */
   ask<Response>(
     request: (shard: GroupShard, nowMs: number) => Result<Response>,
-    answer: (response: Response | StratalogError) => void,
+    onResponse: (response: Response | StratalogError) => void,
   ): void
   /** Like `ask`, for JoinGroup and SyncGroup, whose response may come much later. */
   exchange(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
-    answer: (response: JoinResponse | SyncResponse | StratalogError) => void,
+    onResponse: (response: JoinResponse | SyncResponse | StratalogError) => void,
   ): void
   processed(topicId: string, partition: number, offset: number): void
 }
 
-interface Held {
+interface OwnedPartition {
   readonly topicId: string
   readonly partition: number
   /** Null until the committed offset is known. */
@@ -55,13 +55,13 @@ export class SimClassicMember {
   readonly instanceId: string | null
   readonly #world: ClassicWorld
   readonly #isCooperative: boolean
-  readonly #held = new Map<string, Held>()
+  readonly #held = new Map<string, OwnedPartition>()
   memberId = ''
   generation = -1
   isDead = false
-  /** The member keeps reading, unaware that its partitions were reassigned. */
+  /** Whether the member has missed a generation. It then keeps reading, unaware that its partitions were reassigned. */
   hasMissedGeneration = false
-  /** The topics version of the leader's last assignment, which it redoes when topics change; -1 for other members. */
+  /** The topics version with which this member last assigned, to rejoin when it changes; -1 unless it is the leader. */
   #assignedVersion = -1
   #joinCount = 0
   #isJoining = false
@@ -76,7 +76,7 @@ export class SimClassicMember {
     this.instanceId = instanceId
     this.#isCooperative = isCooperative
     this.#join()
-    this.#beat()
+    this.#heartbeat()
     this.#work()
   }
 
@@ -109,7 +109,7 @@ export class SimClassicMember {
     this.#commit()
     const leaves = [{ memberId: this.memberId, instanceId: this.instanceId }]
     this.die()
-    this.#ask(
+    this.#sendRequest(
       (shard, nowMs) => shard.classic.leave(this.groupId, leaves, nowMs),
       () => undefined,
     )
@@ -117,7 +117,7 @@ export class SimClassicMember {
 
   #join(): void {
     if (!this.#isCooperative) this.#release(() => false)
-    const number = ++this.#joinCount
+    const joinNumber = ++this.#joinCount
     this.#isJoining = true
     const metadata = writeSubscription(
       {
@@ -132,7 +132,7 @@ export class SimClassicMember {
     const request = {
       groupId: this.groupId,
       memberId: this.memberId,
-      newMemberId: `${this.name}-${number}`,
+      newMemberId: `${this.name}-${joinNumber}`,
       instanceId: this.instanceId,
       clientId: this.name,
       address: '10.0.0.3:1',
@@ -145,21 +145,22 @@ export class SimClassicMember {
     }
     this.#exchange<JoinResponse>(
       (shard, id, nowMs) => shard.classic.join(request, id, nowMs),
-      number,
+      joinNumber,
       (answer) => {
-        if (!(answer instanceof StratalogError)) this.#joined(answer, number)
+        if (!(answer instanceof StratalogError)) this.#onJoined(answer, joinNumber)
         else if (answer.code === 'MEMBER_ID_REQUIRED') {
           this.memberId = answer.metadata['memberId']!
           this.#join()
-        } else this.#refused(answer)
+        } else this.#onError(answer)
       },
     )
   }
 
-  #joined(answer: JoinResponse, number: number): void {
+  #onJoined(answer: JoinResponse, joinNumber: number): void {
     const { memberId, generation, leaderId, skipsAssignment, members } = answer
     this.memberId = memberId
-    // Server-assigned members each have their own epoch. Only a sync clears the flag, and its response may be lost.
+    // With server-side assignment (no leader id), each member has its own epoch, so a gap means nothing. The flag stays
+    // set until a SyncGroup response arrives, because that response may be lost.
     this.hasMissedGeneration ||= leaderId !== '' && generation > this.generation + 1
     this.generation = generation
     const { topics } = this.#world
@@ -169,15 +170,15 @@ export class SimClassicMember {
     const request = { groupId: this.groupId, ...this.#identity, protocolType: null, protocol: null, assignments }
     this.#exchange<SyncResponse>(
       (shard, id, nowMs) => shard.classic.sync(request, id, nowMs),
-      number,
+      joinNumber,
       (synced) => {
-        if (synced instanceof StratalogError) this.#refused(synced)
-        else this.#assigned(readAssignment(synced.assignment, topics))
+        if (synced instanceof StratalogError) this.#onError(synced)
+        else this.#onAssigned(readAssignment(synced.assignment, topics))
       },
     )
   }
 
-  #assigned(assignment: Assignment): void {
+  #onAssigned(assignment: Assignment): void {
     this.#isJoining = false
     // Other members may have advanced these partitions.
     if (this.hasMissedGeneration) this.#held.clear()
@@ -189,11 +190,11 @@ export class SimClassicMember {
         if (!this.#held.has(key)) this.#held.set(key, { topicId, partition, position: null })
       }
     }
-    this.#fetch()
+    this.#fetchOffsets()
     if (hasRevoked) this.#join()
   }
 
-  #refused({ code }: StratalogError): void {
+  #onError({ code }: StratalogError): void {
     if (code === 'FENCED_INSTANCE_ID') {
       this.die()
       return
@@ -204,26 +205,26 @@ export class SimClassicMember {
       if (code === 'UNKNOWN_MEMBER_ID') this.memberId = ''
     }
     this.#isJoining = true
-    const number = this.#joinCount
-    this.#run(code === 'REBALANCE_IN_PROGRESS' ? 0 : 100, () => {
-      if (number === this.#joinCount) this.#join()
+    const joinNumber = this.#joinCount
+    this.#schedule(code === 'REBALANCE_IN_PROGRESS' ? 0 : 100, () => {
+      if (joinNumber === this.#joinCount) this.#join()
     })
   }
 
-  #beat(): void {
+  #heartbeat(): void {
     const { generation, memberId } = this
     if (!this.#isJoining && generation >= 0) {
       const identity = this.#identity
-      this.#ask(
+      this.#sendRequest(
         (shard, nowMs) => shard.classic.heartbeat(this.groupId, identity, nowMs),
         (answer) => {
           if (this.#isJoining || generation !== this.generation || memberId !== this.memberId) return
-          if (answer instanceof StratalogError && answer.code !== 'NOT_COORDINATOR') this.#refused(answer)
+          if (answer instanceof StratalogError && answer.code !== 'NOT_COORDINATOR') this.#onError(answer)
         },
       )
       if (this.#assignedVersion >= 0 && this.#assignedVersion !== this.#world.topics.version) this.#join()
     }
-    this.#run(HEARTBEAT_MS, () => this.#beat())
+    this.#schedule(HEARTBEAT_MS, () => this.#heartbeat())
   }
 
   #work(): void {
@@ -234,11 +235,11 @@ export class SimClassicMember {
       held.position++
     }
     if (random.chance(0.3)) this.#commit()
-    this.#fetch()
-    this.#run(50 + random.below(200), () => this.#work())
+    this.#fetchOffsets()
+    this.#schedule(50 + random.below(200), () => this.#work())
   }
 
-  /** @returns whether anything was released. */
+  /** Commits, then releases the partitions that are not kept. Returns whether there were any. */
   #release(isKept: (topicId: string, partition: number) => boolean): boolean {
     const released = [...this.#held].filter(([, { topicId, partition }]) => !isKept(topicId, partition))
     if (released.length > 0) this.#commit()
@@ -257,23 +258,27 @@ export class SimClassicMember {
       offsets: readonly OffsetCommit[],
       answer: (response: readonly CommittedOffset[] | StratalogError) => void,
     ): void => {
-      this.#ask((shard, nowMs) => shard.classic.commit(this.groupId, identity, offsets, nowMs, transaction), answer)
+      this.#sendRequest(
+        (shard, nowMs) => shard.classic.commit(this.groupId, identity, offsets, nowMs, transaction),
+        answer,
+      )
     }
     if (this.#world.random.chance(0.15)) this.#world.transact(this, commits, commit)
     else commit(null, commits, () => undefined)
   }
 
-  #fetch(): void {
-    const open = [...this.#held.values()].filter(({ position }) => position === null)
-    if (open.length === 0) return
-    const wanted = assignmentOf(open.map(({ topicId, partition }) => [topicId, [partition]] as const))
-    this.#ask(
+  #fetchOffsets(): void {
+    const withoutPosition = [...this.#held.values()].filter(({ position }) => position === null)
+    if (withoutPosition.length === 0) return
+    const wanted = assignmentOf(withoutPosition.map(({ topicId, partition }) => [topicId, [partition]] as const))
+    this.#sendRequest(
       (shard) => shard.offsets.fetch(this.groupId, null, wanted, true),
       (answer) => {
         if (answer instanceof StratalogError) return
         for (const { topicId, partition, offset, error } of answer) {
           const held = this.#held.get(keyOf(topicId, partition))
-          if (error === null && held !== undefined && open.includes(held)) held.position ??= Math.max(offset, 0)
+          if (error === null && held !== undefined && withoutPosition.includes(held))
+            held.position ??= Math.max(offset, 0)
         }
       },
     )
@@ -283,31 +288,31 @@ export class SimClassicMember {
     return { memberId: this.memberId, instanceId: this.instanceId, generation: this.generation }
   }
 
-  #ask<Response>(
+  #sendRequest<Response>(
     request: (shard: GroupShard, nowMs: number) => Result<Response>,
     answer: (response: Response | StratalogError) => void,
   ): void {
     this.#send(() => this.#world.ask(request, (response) => this.#receive(() => answer(response))))
   }
 
-  /** Ignores a response that the member no longer waits for, and retries if none arrives. */
+  /** Sends a JoinGroup or SyncGroup. Ignores the response to an outdated join, and rejoins if no response arrives. */
   #exchange<Answer extends JoinResponse | SyncResponse>(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
-    number: number,
+    joinNumber: number,
     answer: (response: Answer | StratalogError) => void,
   ): void {
-    let isAnswered = false
+    let hasResponse = false
     this.#send(() =>
       this.#world.exchange(request, (response) =>
         this.#receive(() => {
-          if (isAnswered || number !== this.#joinCount) return
-          isAnswered = true
+          if (hasResponse || joinNumber !== this.#joinCount) return
+          hasResponse = true
           answer(response as Answer | StratalogError)
         }),
       ),
     )
-    this.#run(REQUEST_TIMEOUT_MS, () => {
-      if (!isAnswered && number === this.#joinCount) this.#join()
+    this.#schedule(REQUEST_TIMEOUT_MS, () => {
+      if (!hasResponse && joinNumber === this.#joinCount) this.#join()
     })
   }
 
@@ -320,14 +325,14 @@ export class SimClassicMember {
 
   #receive(take: () => void): void {
     const { random, isFaulty } = this.#world
-    if (!isFaulty || !random.chance(0.03)) this.#run(1 + random.below(5), take)
+    if (!isFaulty || !random.chance(0.03)) this.#schedule(1 + random.below(5), take)
   }
 
-  #run(delayMs: number, step: () => void): void {
+  #schedule(delayMs: number, step: () => void): void {
     const { timeline } = this.#world
     timeline.after(delayMs, () => {
       if (this.isDead) return
-      if (this.#pausedUntilMs > timeline.now) this.#run(this.#pausedUntilMs - timeline.now, step)
+      if (this.#pausedUntilMs > timeline.now) this.#schedule(this.#pausedUntilMs - timeline.now, step)
       else step()
     })
   }

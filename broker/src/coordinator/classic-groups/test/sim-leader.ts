@@ -15,7 +15,7 @@ interface Reader {
   readonly assigned: (readonly [string, readonly number[]])[]
 }
 
-/** @returns the bytes for each member. */
+/** Assigns the partitions, and returns the encoded assignment by member id. */
 export function assignAsLeader(members: readonly JoinedMember[], topics: TopicCatalog): Map<string, Buffer> {
   const readers = members.map(({ memberId, metadata }): Reader => {
     const subscription = readSubscription(metadata, topics)

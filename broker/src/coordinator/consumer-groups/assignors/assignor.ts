@@ -17,8 +17,7 @@ export interface AssignorMember {
 }
 
 /**
- * The order of the members must not change between calls.
- * @returns one assignment per member, in that order.
+ * Returns one assignment per member, in the order of `members`. That order must not change between calls.
  */
 export type Assignor = (members: readonly AssignorMember[]) => readonly Assignment[]
 

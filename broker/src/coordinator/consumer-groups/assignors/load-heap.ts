@@ -25,7 +25,7 @@ export class LoadHeap {
     for (const member of members) this.push(member)
   }
 
-  /** Must be called for a new member, and when a load change moves a member toward the top. */
+  /** Adds an entry with the member's current load. Call it for a new member, and when a member must move up. */
   push(member: number): void {
     this.#heap.push({ load: this.#loads[member]!, member })
   }

@@ -13,7 +13,7 @@ export class PartitionPlan {
   readonly members: readonly AssignorMember[]
   readonly topics: readonly SubscribedTopic[]
   /** The position of each topic's first partition, and the end of the last topic. */
-  readonly bases: Int32Array
+  readonly topicStarts: Int32Array
   /** The owner at each position: an index in `members`, or {@link UNASSIGNED}. */
   readonly owners: Int32Array
   readonly loads: Int32Array
@@ -22,16 +22,16 @@ export class PartitionPlan {
   constructor(members: readonly AssignorMember[], topics: readonly SubscribedTopic[]) {
     this.members = members
     this.topics = topics
-    this.bases = new Int32Array(topics.length + 1)
-    for (const [t, { topic }] of topics.entries()) this.bases[t + 1] = this.bases[t]! + topic.partitionCount
+    this.topicStarts = new Int32Array(topics.length + 1)
+    for (const [t, { topic }] of topics.entries()) this.topicStarts[t + 1] = this.topicStarts[t]! + topic.partitionCount
     this.owners = new Int32Array(this.size).fill(UNASSIGNED)
     this.#topicAt = new Int32Array(this.size)
-    for (const t of topics.keys()) this.#topicAt.fill(t, this.bases[t]!, this.bases[t + 1]!)
+    for (const t of topics.keys()) this.#topicAt.fill(t, this.topicStarts[t]!, this.topicStarts[t + 1]!)
     this.loads = new Int32Array(members.length)
   }
 
   get size(): number {
-    return this.bases[this.topics.length]!
+    return this.topicStarts[this.topics.length]!
   }
 
   assign(position: number, member: number): void {
@@ -68,7 +68,7 @@ export class PartitionPlan {
   /** Racks with a replica of the partition; none when unknown. */
   racksAt(position: number): readonly string[] {
     const t = this.#topicAt[position]!
-    return this.topics[t]!.topic.racks?.[position - this.bases[t]!] ?? []
+    return this.topics[t]!.topic.racks?.[position - this.topicStarts[t]!] ?? []
   }
 
   /** Whether a replica of the partition is in the member's rack. */
@@ -80,12 +80,12 @@ export class PartitionPlan {
   toAssignments(): readonly Assignment[] {
     const entries = this.members.map((): [string, number[]][] => [])
     for (const [t, { topic }] of this.topics.entries()) {
-      const base = this.bases[t]!
+      const base = this.topicStarts[t]!
       for (let partition = 0; partition < topic.partitionCount; partition++) {
-        const mine = entries[this.owners[base + partition]!]!
-        const last = mine.at(-1)
+        const ownerEntries = entries[this.owners[base + partition]!]!
+        const last = ownerEntries.at(-1)
         if (last?.[0] === topic.topicId) last[1].push(partition)
-        else mine.push([topic.topicId, [partition]])
+        else ownerEntries.push([topic.topicId, [partition]])
       }
     }
     return entries.map((each) => assignmentOf(each))
@@ -93,7 +93,7 @@ export class PartitionPlan {
 
   #keep(t: number, partition: number, member: number): void {
     if (partition >= this.topics[t]!.topic.partitionCount) return
-    const position = this.bases[t]! + partition
+    const position = this.topicStarts[t]! + partition
     if (this.owners[position] === UNASSIGNED) this.assign(position, member)
   }
 }

@@ -12,11 +12,11 @@ import { type AssignorMember, subscribedTopics } from './assignor.ts'
 export function assignRange(members: readonly AssignorMember[]): readonly Assignment[] {
   const entries = members.map((): [string, number[]][] => [])
   for (const { topic, subscribers } of subscribedTopics(members)) {
-    const least = Math.floor(topic.partitionCount / subscribers.length)
-    const extra = topic.partitionCount % subscribers.length
+    const baseCount = Math.floor(topic.partitionCount / subscribers.length)
+    const extraCount = topic.partitionCount % subscribers.length
     let next = 0
     for (const [rank, i] of subscribers.entries()) {
-      const count = least + (rank < extra ? 1 : 0)
+      const count = baseCount + (rank < extraCount ? 1 : 0)
       const first = next
       entries[i]!.push([topic.topicId, Array.from({ length: count }, (_, k) => first + k)])
       next += count

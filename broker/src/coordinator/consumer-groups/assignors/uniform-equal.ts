@@ -8,35 +8,34 @@ export function balanceEqual(plan: PartitionPlan): void {
   if (plan.members.length === 0) return
   const basePartitionCount = Math.floor(plan.size / plan.members.length)
   const extraCount = plan.size % plan.members.length
-  const extrasLeft = dropSurplus(plan, basePartitionCount, extraCount)
-  new Distribution(plan, basePartitionCount, extrasLeft).distribute()
+  const remainingExtraCount = dropSurplus(plan, basePartitionCount, extraCount)
+  new Distribution(plan, basePartitionCount, remainingExtraCount).distribute()
 }
 
 /**
  * Takes surplus partitions from their owners. Each member may keep `basePartitionCount` partitions, and `extraCount`
- * members may
- * keep one more.
+ * members may keep one more.
  * @returns how many of those extra partitions are still to be assigned.
  */
 function dropSurplus(plan: PartitionPlan, basePartitionCount: number, extraCount: number): number {
-  let extrasLeft = extraCount
+  let remainingExtraCount = extraCount
   const surplus = plan.loads.map((load) => {
     if (load <= basePartitionCount) return 0
-    if (extrasLeft === 0) return load - basePartitionCount
-    extrasLeft--
+    if (remainingExtraCount === 0) return load - basePartitionCount
+    remainingExtraCount--
     return load - basePartitionCount - 1
   })
-  if (surplus.every((count) => count === 0)) return extrasLeft
+  if (surplus.every((count) => count === 0)) return remainingExtraCount
   drop(plan, surplus, (position, owner) => !plan.isLocal(position, owner))
   drop(plan, surplus, () => true)
-  return extrasLeft
+  return remainingExtraCount
 }
 
 /** Drops partitions from the end, so that members keep their first ones. */
-function drop(plan: PartitionPlan, surplus: Int32Array, passes: (position: number, owner: number) => boolean): void {
+function drop(plan: PartitionPlan, surplus: Int32Array, predicate: (position: number, owner: number) => boolean): void {
   for (let position = plan.size - 1; position >= 0; position--) {
     const owner = plan.owners[position]!
-    if (owner === UNASSIGNED || surplus[owner] === 0 || !passes(position, owner)) continue
+    if (owner === UNASSIGNED || surplus[owner] === 0 || !predicate(position, owner)) continue
     plan.unassign(position)
     surplus[owner]!--
   }
@@ -45,14 +44,14 @@ function drop(plan: PartitionPlan, surplus: Int32Array, passes: (position: numbe
 class Distribution {
   readonly #plan: PartitionPlan
   readonly #basePartitionCount: number
-  #extrasLeft: number
+  #remainingExtraCount: number
   readonly #all: LoadHeap
   readonly #byRack: ReadonlyMap<string, LoadHeap>
 
-  constructor(plan: PartitionPlan, basePartitionCount: number, extrasLeft: number) {
+  constructor(plan: PartitionPlan, basePartitionCount: number, remainingExtraCount: number) {
     this.#plan = plan
     this.#basePartitionCount = basePartitionCount
-    this.#extrasLeft = extrasLeft
+    this.#remainingExtraCount = remainingExtraCount
     this.#all = new LoadHeap(plan.loads, plan.members.keys())
     this.#byRack = heapsByRack(plan, plan.members.keys())
   }
@@ -73,7 +72,7 @@ class Distribution {
   }
 
   #assign(position: number, member: number): void {
-    if (this.#plan.loads[member] === this.#basePartitionCount) this.#extrasLeft--
+    if (this.#plan.loads[member] === this.#basePartitionCount) this.#remainingExtraCount--
     this.#plan.assign(position, member)
   }
 
@@ -89,6 +88,6 @@ class Distribution {
 
   #hasCapacity(member: number): boolean {
     const load = this.#plan.loads[member]!
-    return load < this.#basePartitionCount || (load === this.#basePartitionCount && this.#extrasLeft > 0)
+    return load < this.#basePartitionCount || (load === this.#basePartitionCount && this.#remainingExtraCount > 0)
   }
 }

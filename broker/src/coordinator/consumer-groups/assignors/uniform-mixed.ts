@@ -24,7 +24,7 @@ function distributeFree(plan: PartitionPlan): void {
   const pools = new Map<readonly number[], SubscriberPool>()
   for (const t of order) {
     const { subscribers } = plan.topics[t]!
-    for (let position = plan.bases[t]!; position < plan.bases[t + 1]!; position++) {
+    for (let position = plan.topicStarts[t]!; position < plan.topicStarts[t + 1]!; position++) {
       if (plan.owners[position] !== UNASSIGNED) continue
       let pool = pools.get(subscribers)
       if (pool === undefined) {
@@ -50,13 +50,13 @@ class SubscriberPool {
 
   /** Returns a least loaded member, preferably one in these racks. */
   leastLoaded(racks: readonly string[]): number {
-    const any = this.#all.peek()
-    invariant(any !== null, 'a topic without subscribers is in the plan')
+    const leastLoadedMember = this.#all.peek()
+    invariant(leastLoadedMember !== null, 'a topic without subscribers is in the plan')
     for (const rack of racks) {
       const member = this.#byRack.get(rack)?.peek() ?? null
-      if (member !== null && this.#plan.loads[member] === this.#plan.loads[any]) return member
+      if (member !== null && this.#plan.loads[member] === this.#plan.loads[leastLoadedMember]) return member
     }
-    return any
+    return leastLoadedMember
   }
 }
 
@@ -65,40 +65,40 @@ function balanceTopic(plan: PartitionPlan, t: number): boolean {
   const { subscribers } = plan.topics[t]!
   const { loads, owners } = plan
   if (!isUneven(plan, t)) return false
-  const held = new Map<number, number[]>()
-  for (let position = plan.bases[t]!; position < plan.bases[t + 1]!; position++) {
+  const positionsByOwner = new Map<number, number[]>()
+  for (let position = plan.topicStarts[t]!; position < plan.topicStarts[t + 1]!; position++) {
     const owner = owners[position]!
-    const positions = held.get(owner)
-    if (positions === undefined) held.set(owner, [position])
+    const positions = positionsByOwner.get(owner)
+    if (positions === undefined) positionsByOwner.set(owner, [position])
     else positions.push(position)
   }
-  const most = new LoadHeap(loads, held.keys(), -1)
-  const least = new LoadHeap(loads, subscribers)
+  const mostLoadedHeap = new LoadHeap(loads, positionsByOwner.keys(), -1)
+  const leastLoadedHeap = new LoadHeap(loads, subscribers)
   let hasMoved = false
   for (;;) {
-    const from = most.peek()
-    const to = least.peek()
+    const from = mostLoadedHeap.peek()
+    const to = leastLoadedHeap.peek()
     if (from === null || to === null || loads[from]! - loads[to]! < 2) return hasMoved
-    const positions = held.get(from)!
+    const positions = positionsByOwner.get(from)!
     if (positions.length === 0) {
-      most.pop()
+      mostLoadedHeap.pop()
       continue
     }
     const position = positions.splice(choosePartitionToMove(plan, t, positions, from, to), 1)[0]!
     plan.assign(position, to)
     hasMoved = true
-    least.push(from)
-    const others = held.get(to)
-    if (others === undefined) held.set(to, [position])
+    leastLoadedHeap.push(from)
+    const others = positionsByOwner.get(to)
+    if (others === undefined) positionsByOwner.set(to, [position])
     else others.push(position)
-    most.push(to)
+    mostLoadedHeap.push(to)
   }
 }
 
 function isUneven(plan: PartitionPlan, t: number): boolean {
   let min = Number.POSITIVE_INFINITY
   for (const i of plan.topics[t]!.subscribers) min = Math.min(min, plan.loads[i]!)
-  for (let position = plan.bases[t]!; position < plan.bases[t + 1]!; position++) {
+  for (let position = plan.topicStarts[t]!; position < plan.topicStarts[t + 1]!; position++) {
     if (plan.loads[plan.owners[position]!]! - min >= 2) return true
   }
   return false

@@ -16,7 +16,7 @@ import { PartitionPlan } from './partition-plan.ts'
 import { balanceEqual } from './uniform-equal.ts'
 import { balanceMixed } from './uniform-mixed.ts'
 
-/** O(n log n) in partitions and members if all subscribe to the same topics. */
+/** Computes the assignment, in O(n log n) of partitions and members if all subscribe to the same topics. */
 export function assignUniform(members: readonly AssignorMember[]): readonly Assignment[] {
   const plan = new PartitionPlan(members, subscribedTopics(members))
   plan.keepPrevious()

@@ -39,11 +39,9 @@ import { SimCoordinator } from './sim-coordinator.ts'
 import { SimMember, type SimWorld } from './sim-member.ts'
 import { SimTransactions, type Stage, type TransactionalMember } from './sim-transactions.ts'
 
-/**
- * How long faults are injected, and how long the group may take afterwards: a session, a rebalance, and some
- * heartbeats.
- */
+/** How long faults are injected. */
 const FAULTY_MS = 60_000
+/** How long the groups may take to recover afterwards: a session timeout, a rebalance and some heartbeats. */
 const HEALING_MS = 40_000
 const SETTINGS: GroupConfig = {
   ...CONFIG,
@@ -73,8 +71,8 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   #memberCount = 0
   #isFaulty = true
   /** Whether the leader receives no topic changes, because it is about to fail. */
-  #isLeaderDeaf = false
-  /** Highest committed offset by group and partition, of committed records. */
+  #skipsTopicUpdates = false
+  /** The committed offset of each group and partition, according to the committed log. */
   readonly #committed = new Map<string, number>()
   readonly #described = new Map<string, ReadonlyMap<string, MemberDescription>>()
   #describedVersion = -1
@@ -92,7 +90,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
       timeline: this.timeline,
       random: this.random,
       coordinator: this.#coordinator,
-      send: (answer, deliver) => this.#send(answer, deliver),
+      send: (response, deliver) => this.#send(response, deliver),
       committedOffset: (key) => this.#committed.get(key),
       hasTopic: (id) => this.#topics.byId.has(id),
     })
@@ -107,11 +105,11 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     for (let i = 0; i < 5; i++) this.#addMember()
     for (let i = 0; i < 4; i++) this.#addClassicMember()
     this.#every(150, () => this.#coordinator.tick())
-    this.#every(200, () => this.#transactions.ask())
-    this.#every(400, () => this.#isFaulty && this.#fault())
-    this.#until(FAULTY_MS)
+    this.#every(200, () => this.#transactions.queryOpenTransactions())
+    this.#every(400, () => this.#isFaulty && this.#injectFault())
+    this.#runUntil(FAULTY_MS)
     this.#heal()
-    this.#until(FAULTY_MS + HEALING_MS)
+    this.#runUntil(FAULTY_MS + HEALING_MS)
     this.#checkHealed()
     return this.timeline.eventCount
   }
@@ -126,23 +124,23 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
 
   ask<Response>(
     request: (shard: GroupShard, nowMs: number) => Result<Response>,
-    answer: (response: Response | StratalogError) => void,
+    onResponse: (response: Response | StratalogError) => void,
   ): void {
-    this.#coordinator.handle((shard) => request(shard, this.#coordinator.nowMs), answer)
+    this.#coordinator.handle((shard) => request(shard, this.#coordinator.nowMs), onResponse)
     this.#checkOwners()
   }
 
   exchange(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
-    answer: (response: JoinResponse | SyncResponse | StratalogError) => void,
+    onResponse: (response: JoinResponse | SyncResponse | StratalogError) => void,
   ): void {
-    this.#coordinator.exchange((shard, requestId) => request(shard, requestId, this.#coordinator.nowMs), answer)
+    this.#coordinator.exchange((shard, requestId) => request(shard, requestId, this.#coordinator.nowMs), onResponse)
     this.#checkOwners()
   }
 
-  heartbeat(request: HeartbeatRequest, answer: (response: HeartbeatResponse | StratalogError) => void): void {
+  heartbeat(request: HeartbeatRequest, onResponse: (response: HeartbeatResponse | StratalogError) => void): void {
     const { groupId, memberId, memberEpoch } = request
-    this.#send(answer, (reply) => {
+    this.#send(onResponse, (reply) => {
       const isNew = memberEpoch === 0 && !this.#membersOf(groupId).has(memberId)
       const response = this.#coordinator.handle((shard) => shard.heartbeat(request, this.#coordinator.nowMs), reply)
       if (isNew && !(response instanceof StratalogError)) this.#joinEpochs.set(memberId, response.memberEpoch)
@@ -154,11 +152,11 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     memberEpoch: number,
     commits: readonly OffsetCommit[],
     transaction: TransactionId | null,
-    answer: (response: readonly CommittedOffset[] | StratalogError) => void,
+    onResponse: (response: readonly CommittedOffset[] | StratalogError) => void,
   ): void {
     const { groupId, memberId } = sender
     const caller = { memberId, memberEpoch }
-    this.#send(answer, (reply) => {
+    this.#send(onResponse, (reply) => {
       const checked = (response: readonly CommittedOffset[] | StratalogError): void => {
         const isCommitted = transaction === null && !(response instanceof StratalogError)
         if (isCommitted) this.#checkAcknowledged(groupId, commits, response)
@@ -170,7 +168,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
       )
       if (response instanceof StratalogError) return
       for (const { topicId: id, partition, error } of response) {
-        if (error === null) this.#checkNobodyElse(sender, id, partition)
+        if (error === null) this.#checkNoOtherOwner(sender, id, partition)
       }
     })
   }
@@ -178,10 +176,10 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   fetch(
     sender: SimMember,
     partitions: Assignment,
-    answer: (response: readonly CommittedOffset[] | StratalogError) => void,
+    onResponse: (response: readonly CommittedOffset[] | StratalogError) => void,
   ): void {
     const { groupId, memberId, memberEpoch } = sender
-    this.#send(answer, (reply) => {
+    this.#send(onResponse, (reply) => {
       const checkStart = this.#transactions.expectStart(groupId)
       const checked = (response: readonly CommittedOffset[] | StratalogError): void => {
         if (!(response instanceof StratalogError)) checkStart(response)
@@ -208,17 +206,20 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   /**
    * Sends a request and its response over the network. Either may be delayed or lost, and a request may be duplicated.
    */
-  #send<Response>(answer: (response: Response) => void, deliver: (reply: (response: Response) => void) => void): void {
+  #send<Response>(
+    onResponse: (response: Response) => void,
+    deliver: (reply: (response: Response) => void) => void,
+  ): void {
     const copies = this.#isFaulty && this.random.chance(0.15) ? 2 : 1
     for (let copy = 0; copy < copies; copy++) {
       const delayMs = copy === 0 ? this.#delayMs() : this.random.below(6000)
       if (this.#isFaulty && this.random.chance(0.05)) continue
-      const { reign } = this.#coordinator
+      const { failoverCount } = this.#coordinator
       this.timeline.after(delayMs, () => {
-        if (this.#coordinator.reign !== reign && this.random.chance(0.5)) return
+        if (this.#coordinator.failoverCount !== failoverCount && this.random.chance(0.5)) return
         deliver((response) => {
           if (this.#isFaulty && this.random.chance(0.05)) return
-          this.timeline.after(this.#delayMs(), () => answer(response))
+          this.timeline.after(this.#delayMs(), () => onResponse(response))
         })
         this.#checkOwners()
       })
@@ -229,47 +230,47 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     return this.#isFaulty && this.random.chance(0.05) ? this.random.below(9000) : 1 + this.random.below(10)
   }
 
-  #fault(): void {
+  #injectFault(): void {
     const { random } = this
     const living = this.#members.filter(({ isDead }) => !isDead)
     const member = living.length === 0 ? null : random.pick(living)
-    const dice = random.below(100)
-    if (dice < 14) this.#addMember()
-    else if (dice < 20) member?.die()
-    else if (dice < 28) member?.leave(LEAVE_EPOCH)
-    else if (dice < 40) this.#restart(member)
-    else if (dice < 52) member?.pause(random.below(9000))
-    else if (dice < 60) member?.resubscribe(this.#subscription())
-    else if (dice < 72) this.#failOver()
-    else if (dice < 78) this.#growTopic()
-    else if (dice < 81) this.#createTopic()
-    else if (dice < 84) this.#deleteTopic()
-    else this.#classicFault()
+    const roll = random.below(100)
+    if (roll < 14) this.#addMember()
+    else if (roll < 20) member?.die()
+    else if (roll < 28) member?.leave(LEAVE_EPOCH)
+    else if (roll < 40) this.#restart(member)
+    else if (roll < 52) member?.pause(random.below(9000))
+    else if (roll < 60) member?.resubscribe(this.#subscription())
+    else if (roll < 72) this.#failOver()
+    else if (roll < 78) this.#growTopic()
+    else if (roll < 81) this.#createTopic()
+    else if (roll < 84) this.#deleteTopic()
+    else this.#injectClassicFault()
   }
 
-  #classicFault(): void {
+  #injectClassicFault(): void {
     const { random } = this
     const living = this.#classicMembers.filter(({ isDead }) => !isDead)
     const member = living.length === 0 ? null : random.pick(living)
-    const dice = random.below(100)
-    if (dice < 35 || member === null) this.#addClassicMember()
-    else if (dice < 50) member.die()
-    else if (dice < 65) member.leave()
-    else if (dice < 80) member.pause(random.below(9000))
+    const roll = random.below(100)
+    if (roll < 35 || member === null) this.#addClassicMember()
+    else if (roll < 50) member.die()
+    else if (roll < 65) member.leave()
+    else if (roll < 80) member.pause(random.below(9000))
     else {
       member.die()
       this.timeline.after(random.below(3000), () => this.#addClassicMember(member.groupId, member.instanceId))
     }
   }
 
-  /** The next leader's topic catalog may be newer or older than the previous leader's. */
+  /** Replaces the coordinator. The next leader's topic catalog may be newer or older than the previous leader's. */
   #failOver(): void {
     const former = this.#topics
     const isAhead = this.random.chance(0.4)
-    this.#isLeaderDeaf = isAhead
+    this.#skipsTopicUpdates = isAhead
     if (this.random.chance(0.4)) this.#growTopic()
     if (this.random.chance(0.2)) this.#deleteTopic()
-    this.#isLeaderDeaf = false
+    this.#skipsTopicUpdates = false
     this.#coordinator.failOver(isAhead ? this.#topics : former)
     this.timeline.after(this.random.below(2000), () => this.#coordinator.setTopics(this.#topics))
   }
@@ -317,7 +318,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     const taken = [...this.#topics.byName.keys()]
     const name = this.random.pick(['t-1', 't-2', 't-3', 't-4', 't-5', 't-6', 'other'].filter((n) => !taken.includes(n)))
     const partitionCount = 1 + this.random.below(6)
-    this.#setTopics([...this.#topics.byId.values(), this.#facts(name, topicId(number), partitionCount)])
+    this.#setTopics([...this.#topics.byId.values(), this.#newTopicSummary(name, topicId(number), partitionCount)])
   }
 
   #growTopic(): void {
@@ -325,18 +326,20 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     if (all.length === 0) return
     const grown = this.random.pick(all)
     const partitionCount = Math.min(10, grown.partitionCount + 1 + this.random.below(3))
-    this.#setTopics(all.map((each) => (each === grown ? this.#facts(grown.name, grown.topicId, partitionCount) : each)))
+    this.#setTopics(
+      all.map((each) => (each === grown ? this.#newTopicSummary(grown.name, grown.topicId, partitionCount) : each)),
+    )
   }
 
   #deleteTopic(): void {
     const all = [...this.#topics.byId.values()]
     if (all.length < 2) return
-    const gone = this.random.pick(all)
-    for (const key of [...this.#committed.keys()]) if (key.includes(gone.topicId)) this.#committed.delete(key)
-    this.#setTopics(all.filter((each) => each !== gone))
+    const deleted = this.random.pick(all)
+    for (const key of [...this.#committed.keys()]) if (key.includes(deleted.topicId)) this.#committed.delete(key)
+    this.#setTopics(all.filter((each) => each !== deleted))
   }
 
-  #facts(name: string, id: string, partitionCount: number): TopicSummary {
+  #newTopicSummary(name: string, id: string, partitionCount: number): TopicSummary {
     const racks = this.random.chance(0.5)
       ? null
       : Array.from({ length: partitionCount }, () => [this.random.pick(['r1', 'r2', 'r3'])])
@@ -345,7 +348,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
 
   #setTopics(topics: readonly TopicSummary[]): void {
     this.#topics = topicsOf(this.#topics.version + 1, topics)
-    if (!this.#isLeaderDeaf) this.#coordinator.setTopics(this.#topics)
+    if (!this.#skipsTopicUpdates) this.#coordinator.setTopics(this.#topics)
   }
 
   #onCommitted(record: GroupRecord): void {
@@ -364,11 +367,11 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     this.#committed.set(key, record.value.offset)
   }
 
-  #checkAcknowledged(groupId: string, commits: readonly OffsetCommit[], answers: readonly CommittedOffset[]): void {
-    for (const [i, { error, offset }] of answers.entries()) {
-      const { topicId: id, partition, offset: asked } = commits[i]!
+  #checkAcknowledged(groupId: string, commits: readonly OffsetCommit[], results: readonly CommittedOffset[]): void {
+    for (const [i, { error, offset }] of results.entries()) {
+      const { topicId: id, partition, offset: requestedOffset } = commits[i]!
       if (error !== null || !this.#topics.byId.has(id)) continue
-      assert.ok(offset >= asked, 'what is acknowledged is not committed')
+      assert.ok(offset >= requestedOffset, 'what is acknowledged is not committed')
       assert.ok((this.#committed.get(`${groupId}/${id}/${partition}`) ?? -1) >= offset, 'what is acknowledged is lost')
     }
   }
@@ -385,7 +388,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     return isOfRemovedMember || holder.memberEpoch > member.memberEpoch
   }
 
-  /** Cached for each state of the coordinator. */
+  /** Returns the coordinator's view of a group's members, which is cached until the coordinator's state changes. */
   #membersOf(groupId: string): ReadonlyMap<string, MemberDescription> {
     const { version } = this.#coordinator
     if (version !== this.#describedVersion) this.#described.clear()
@@ -418,7 +421,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     }
   }
 
-  #checkNobodyElse(sender: SimMember, id: string, partition: number): void {
+  #checkNoOtherOwner(sender: SimMember, id: string, partition: number): void {
     for (const other of [...this.#members, ...this.#classicMembers]) {
       if (other === sender || other.isDead || other.groupId !== sender.groupId || this.#isFenced(other)) continue
       assert.ok(!other.holds(id, partition), `${sender.memberId} commits for what ${other.memberId} holds`)
@@ -430,10 +433,10 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     this.#coordinator.failOver(this.#topics)
     for (const member of [...this.#members, ...this.#classicMembers]) member.resume()
     for (const groupId of GROUP_IDS) {
-      const dice = this.random.below(4)
-      if (dice < 2) this.#addMember(groupId)
-      if (dice !== 2) continue
-      // Only classic members may be left.
+      const roll = this.random.below(4)
+      if (roll < 2) this.#addMember(groupId)
+      if (roll !== 2) continue
+      // Make all other members leave, to test a group in which only classic members remain.
       for (const member of this.#members) if (member.groupId === groupId && !member.isDead) member.leave(LEAVE_EPOCH)
     }
   }
@@ -443,14 +446,14 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     this.#transactions.checkHealed()
     for (const groupId of ALL_GROUP_IDS) {
       const isHere = (each: SimMember | SimClassicMember): boolean => !each.isDead && each.groupId === groupId
-      const coordinated = this.#members.filter(isHere)
-      const members = [...coordinated, ...this.#classicMembers.filter(isHere)]
+      const serverAssignedMembers = this.#members.filter(isHere)
+      const members = [...serverAssignedMembers, ...this.#classicMembers.filter(isHere)]
       if (members.length === 0) continue
       const group = this.#coordinator.describe(groupId)
       assert.equal(group?.state, 'stable', `group ${groupId} is stuck`)
       assert.deepEqual(group?.members.map((each) => each.memberId).sort(), members.map((each) => each.memberId).sort())
-      assert.equal(group?.isClassic, coordinated.length === 0, `group ${groupId} is of the wrong kind`)
-      for (const member of coordinated) this.#checkMember(member)
+      assert.equal(group?.isClassic, serverAssignedMembers.length === 0, `group ${groupId} is of the wrong kind`)
+      for (const member of serverAssignedMembers) this.#checkMember(member)
       for (const { name, topicId: id, partitionCount } of this.#topics.byId.values()) {
         if (!members.some((member) => readsTopic(member, name))) continue
         for (let partition = 0; partition < partitionCount; partition++) {
@@ -480,7 +483,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     })
   }
 
-  #until(ms: number): void {
+  #runUntil(ms: number): void {
     while (this.timeline.now < ms) {
       this.timeline.step()
       if (this.timeline.eventCount % 32 === 0) this.#checkOwners()

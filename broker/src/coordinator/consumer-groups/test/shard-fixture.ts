@@ -39,8 +39,8 @@ export function topicId(n: number): string {
 }
 
 /**
- * A topic.
- * @param racks of each partition's replicas.
+ * Builds a topic summary.
+ * @param racks the racks of each partition's replicas.
  */
 export function topic(
   name: string,
@@ -51,13 +51,13 @@ export function topic(
   return { name, topicId: topicId(id), partitionCount, racks }
 }
 
-/** Partitions of the topic of that number. */
+/** Builds an assignment with these partitions of the topic `topicId(id)`. */
 export function parts(id: number, ...partitions: number[]): Assignment {
   return assignmentOf([[topicId(id), partitions]])
 }
 
 /** A subscription to these topics. */
-export function subscribe(topics: readonly string[], more: Partial<Subscription> = {}): Subscription {
+export function subscribe(topics: readonly string[], overrides: Partial<Subscription> = {}): Subscription {
   return {
     topics,
     topicPattern: '',
@@ -66,7 +66,7 @@ export function subscribe(topics: readonly string[], more: Partial<Subscription>
     rebalanceTimeoutMs: 0,
     sessionTimeoutMs: 0,
     assignor: '',
-    ...more,
+    ...overrides,
   }
 }
 
@@ -77,7 +77,7 @@ export function ok<Response>(result: Result<Response>): Outcome<Response> {
 }
 
 /** Asserts that the request was rejected with this error. */
-export function refused(result: unknown, code: ErrorName, message?: RegExp): StratalogError {
+export function assertRejected(result: unknown, code: ErrorName, message?: RegExp): StratalogError {
   assert.ok(result instanceof StratalogError, 'it was not refused')
   assert.equal(result.code, code)
   if (message !== undefined) assert.match(result.message, message)
@@ -101,8 +101,8 @@ export class ShardFixture {
     this.shard.becomeLeader(this.topics, this.nowMs)
   }
 
-  /** A heartbeat of a member; by default one that joins. */
-  beat(memberId: string, more: Partial<HeartbeatRequest> = {}): Result<HeartbeatResponse> {
+  /** Sends a heartbeat, by default with the join epoch. */
+  heartbeat(memberId: string, overrides: Partial<HeartbeatRequest> = {}): Result<HeartbeatResponse> {
     const request: HeartbeatRequest = {
       groupId: this.groupId,
       memberId,
@@ -112,33 +112,33 @@ export class ShardFixture {
       owned: null,
       stalls: [],
       address: '127.0.0.1',
-      ...more,
+      ...overrides,
     }
-    return this.#note(this.shard.heartbeat(request, this.nowMs))
+    return this.#recordResult(this.shard.heartbeat(request, this.nowMs))
   }
 
   /** Joins, and asserts that the join succeeded. */
   join(
     memberId: string,
     topics: readonly string[],
-    more: Partial<Subscription> = {},
+    overrides: Partial<Subscription> = {},
     instanceId = '',
   ): HeartbeatResponse {
     const owned = assignmentOf([])
-    return ok(this.beat(memberId, { subscription: subscribe(topics, more), instanceId, owned })).response
+    return ok(this.heartbeat(memberId, { subscription: subscribe(topics, overrides), instanceId, owned })).response
   }
 
-  /** A heartbeat with the epoch given. */
+  /** Sends the heartbeat of an existing member, and asserts that it succeeded. */
   stay(memberId: string, memberEpoch: number, owned: Assignment | null = null): HeartbeatResponse {
-    return ok(this.beat(memberId, { memberEpoch, owned })).response
+    return ok(this.heartbeat(memberId, { memberEpoch, owned })).response
   }
 
   leave(memberId: string, memberEpoch = -1): Outcome<HeartbeatResponse> {
-    return ok(this.beat(memberId, { memberEpoch }))
+    return ok(this.heartbeat(memberId, { memberEpoch }))
   }
 
   commit(caller: MemberIdentity | null, ...commits: OffsetCommit[]): Result<readonly CommittedOffset[]> {
-    return this.#note(this.shard.offsets.commit(this.groupId, caller, commits, this.nowMs))
+    return this.#recordResult(this.shard.offsets.commit(this.groupId, caller, commits, this.nowMs))
   }
 
   /** Commits offsets with the transaction of producer 7 that has this epoch. */
@@ -148,51 +148,52 @@ export class ShardFixture {
     ...commits: OffsetCommit[]
   ): Result<readonly CommittedOffset[]> {
     const transaction = { producerId: 7, producerEpoch }
-    return this.#note(this.shard.offsets.commit(this.groupId, caller, commits, this.nowMs, transaction))
+    return this.#recordResult(this.shard.offsets.commit(this.groupId, caller, commits, this.nowMs, transaction))
   }
 
   /** Ends the transaction of producer 7 that has this epoch. */
-  end(producerEpoch: number, outcome: TransactionOutcome): readonly GroupRecord[] {
-    return ok(this.#note(this.shard.offsets.endStaged(this.groupId, 7, producerEpoch + 1, outcome, this.nowMs))).records
+  endTransaction(producerEpoch: number, outcome: TransactionOutcome): readonly GroupRecord[] {
+    return ok(this.#recordResult(this.shard.offsets.endStaged(this.groupId, 7, producerEpoch + 1, outcome, this.nowMs)))
+      .records
   }
 
   /** Advances the clock and handles expired deadlines. */
-  pass(ms: number): GroupChange[] {
+  advanceTime(ms: number): GroupChange[] {
     this.nowMs += ms
-    return this.#noteAll(this.shard.tick(this.nowMs))
+    return this.#recordChanges(this.shard.tick(this.nowMs))
   }
 
   setTopics(...topics: TopicSummary[]): GroupChange[] {
     const after = topicsOf(this.topics.version + 1, topics)
     const delta = topicsDelta(this.topics, after)
     this.topics = after
-    return this.#noteAll(this.shard.topicsChanged(delta, this.nowMs))
+    return this.#recordChanges(this.shard.topicsChanged(delta, this.nowMs))
   }
 
   dropUnknownTopics(): GroupChange[] {
-    return this.#noteAll(this.shard.dropUnknownTopics(this.nowMs))
+    return this.#recordChanges(this.shard.dropUnknownTopics(this.nowMs))
   }
 
   /** Fails over to another coordinator with the same log. */
   failOver(records: readonly GroupRecord[] = this.log): GroupChange[] {
     this.shard = new GroupShard(this.config)
     for (const record of records) this.shard.apply(record)
-    return this.#noteAll(this.shard.becomeLeader(this.topics, this.nowMs))
+    return this.#recordChanges(this.shard.becomeLeader(this.topics, this.nowMs))
   }
 
   /** Sends heartbeats for every member, as a well-behaved client does, until no response reports a change. */
-  settle(members: Map<string, HeartbeatResponse>): void {
+  heartbeatUntilStable(members: Map<string, HeartbeatResponse>): void {
     const owned = new Map([...members].map(([id, { assignment }]) => [id, assignment!]))
     for (let round = 0; round < 20; round++) {
-      let hasNews = false
+      let hasChange = false
       for (const [id, { memberEpoch }] of members) {
         const response = this.stay(id, memberEpoch, owned.get(id)!)
         if (response.assignment === null) continue
-        hasNews = true
+        hasChange = true
         owned.set(id, response.assignment)
         members.set(id, response)
       }
-      if (!hasNews) break
+      if (!hasChange) break
     }
     for (const [id, response] of members) members.set(id, { ...response, assignment: owned.get(id)! })
     assert.equal(this.state, 'stable')
@@ -208,13 +209,13 @@ export class ShardFixture {
     return this.shard.list().find((group) => group.groupId === this.groupId)?.state ?? 'gone'
   }
 
-  #noteAll(changes: GroupChange[]): GroupChange[] {
+  #recordChanges(changes: GroupChange[]): GroupChange[] {
     for (const { records } of changes) this.log.push(...records)
     this.shard.checkInvariants()
     return changes
   }
 
-  #note<Response>(result: Result<Response>): Result<Response> {
+  #recordResult<Response>(result: Result<Response>): Result<Response> {
     if (!(result instanceof StratalogError)) this.log.push(...result.records)
     this.shard.checkInvariants()
     return result
@@ -222,6 +223,6 @@ export class ShardFixture {
 }
 
 /** An offset commit for a partition. */
-export function at(id: number, partition: number, offset: number, more: Partial<OffsetCommit> = {}): OffsetCommit {
-  return { topicId: topicId(id), partition, offset, leaderEpoch: 1, metadata: '', ...more }
+export function at(id: number, partition: number, offset: number, overrides: Partial<OffsetCommit> = {}): OffsetCommit {
+  return { topicId: topicId(id), partition, offset, leaderEpoch: 1, metadata: '', ...overrides }
 }

@@ -24,7 +24,7 @@ interface Parked {
 
 type ClassicReply = (response: ClassicResponse['response']) => void
 
-/** See the file's header. Owner: the simulation. */
+/** See the file's header. */
 export class SimCoordinator {
   readonly config: GroupConfig
   readonly #timeline: Timeline
@@ -32,8 +32,8 @@ export class SimCoordinator {
   /** Called with each record once it is committed. */
   readonly #onCommitted: (record: GroupRecord) => void
   shard: GroupShard
-  /** Counts coordinators. Messages for an earlier one are dropped. */
-  reign = 0
+  /** Increases with every failover. Messages for an earlier coordinator may be dropped. */
+  failoverCount = 0
   #mirror: GroupShard
   #log: GroupRecord[] = []
   #committedEnd = 0
@@ -45,7 +45,7 @@ export class SimCoordinator {
   #topics: TopicCatalog = NO_TOPICS
   /** Groups with records since the last check. */
   readonly #changed = new Set<string>()
-  /** Members that were woken because something changed, or may have missed that in a failover. */
+  /** Members that were woken because something changed for them. After a failover, all members count as woken. */
   readonly #woken = new Set<string>()
 
   constructor(config: GroupConfig, timeline: Timeline, random: Random, onCommitted: (record: GroupRecord) => void) {
@@ -55,35 +55,35 @@ export class SimCoordinator {
     this.#onCommitted = onCommitted
     this.shard = new GroupShard(config)
     this.#mirror = new GroupShard(config)
-    this.#note(this.shard.becomeLeader(this.#topics, this.nowMs))
+    this.#applyChanges(this.shard.becomeLeader(this.#topics, this.nowMs))
   }
 
   /** Changes whenever the state of a group changes. */
   get version(): number {
-    return this.reign * 1_000_000 + this.#changeCount
+    return this.failoverCount * 1_000_000 + this.#changeCount
   }
 
   get nowMs(): number {
     return 1_700_000_000_000 + this.#timeline.now
   }
 
-  /** One event of the leader; `answer` runs once its records, and all before them, are committed. */
+  /** Runs a request on the leader. `onResponse` runs once its records, and all before them, are committed. */
   handle<Response>(
     event: (shard: GroupShard) => Result<Response>,
-    answer: (response: Response | StratalogError) => void,
+    onResponse: (response: Response | StratalogError) => void,
   ): Response | StratalogError {
     const result = event(this.shard)
-    const refused = result instanceof StratalogError
-    if (!refused && result.records.length + (result.classicResponses?.length ?? 0) > 0) {
+    const isError = result instanceof StratalogError
+    if (!isError && result.records.length + (result.classicResponses?.length ?? 0) > 0) {
       this.#append(result)
       this.check()
     }
-    const response = refused ? result : result.response
-    this.#park(() => answer(response))
+    const response = isError ? result : result.response
+    this.#park(() => onResponse(response))
     return response
   }
 
-  /** A request that may wait for other members. */
+  /** Runs a JoinGroup or SyncGroup, whose response may wait for other members. */
   exchange(event: (shard: GroupShard, requestId: number) => Result<null>, response: ClassicReply): void {
     const requestId = ++this.#lastRequestId
     this.#waiting.set(requestId, response)
@@ -100,19 +100,19 @@ export class SimCoordinator {
   setTopics(topics: TopicCatalog): void {
     const delta = topicsDelta(this.#topics, topics)
     this.#topics = topics
-    this.#note(this.shard.topicsChanged(delta, this.nowMs))
+    this.#applyChanges(this.shard.topicsChanged(delta, this.nowMs))
   }
 
   tick(): void {
-    this.#note(this.shard.tick(this.nowMs))
+    this.#applyChanges(this.shard.tick(this.nowMs))
   }
 
   /** Fails over. The next leader keeps an arbitrary prefix of the uncommitted records. */
-  failOver(topicsOfNext: TopicCatalog): void {
+  failOver(nextLeaderTopics: TopicCatalog): void {
     this.checkFollower()
     const kept = this.#random.between(this.#committedEnd, this.#log.length)
     this.#log = this.#log.slice(0, kept)
-    this.reign++
+    this.failoverCount++
     this.#parked = []
     const waiting = [...this.#waiting.values()]
     this.#waiting.clear()
@@ -124,13 +124,13 @@ export class SimCoordinator {
     this.shard = rebuilt(this.config, this.#log)
     assertSame(this.shard, checkpointed, 'the checkpoint applied')
     this.#mirror = rebuilt(this.config, this.#log)
-    this.#topics = topicsOfNext
+    this.#topics = nextLeaderTopics
     this.#woken.clear()
-    const changes = this.shard.becomeLeader(topicsOfNext, this.nowMs)
+    const changes = this.shard.becomeLeader(nextLeaderTopics, this.nowMs)
     for (const { groupId } of this.shard.list()) {
       for (const { memberId } of this.describe(groupId)?.members ?? []) this.#woken.add(memberId)
     }
-    this.#note(changes)
+    this.#applyChanges(changes)
   }
 
   describe(groupId: string): GroupDescription | null {
@@ -148,14 +148,20 @@ export class SimCoordinator {
     this.shard.checkInvariants()
     assert.equal(this.shard.stateBytes, this.#mirror.stateBytes, "the leader's size is not that of a follower")
     for (const groupId of this.#changed) {
-      const [ours, theirs] = [this.shard, this.#mirror].map((shard) => bytesOf(shard.recordsOf(groupId)))
-      assert.deepEqual(ours, theirs, `the leader's state of group ${groupId} is not what a follower applied`)
+      const [leaderRecords, followerRecords] = [this.shard, this.#mirror].map((shard) =>
+        encodedRecords(shard.recordsOf(groupId)),
+      )
+      assert.deepEqual(
+        leaderRecords,
+        followerRecords,
+        `the leader's state of group ${groupId} is not what a follower applied`,
+      )
     }
     this.#changed.clear()
     for (const { groupId } of this.shard.list()) {
       const group = this.describe(groupId)!
       for (const member of group.members) {
-        if (!hasNews(group, member)) this.#woken.delete(member.memberId)
+        if (!hasPendingChange(group, member)) this.#woken.delete(member.memberId)
         else
           assert.ok(
             this.#woken.has(member.memberId),
@@ -165,7 +171,7 @@ export class SimCoordinator {
     }
   }
 
-  #note(changes: readonly GroupChange[]): void {
+  #applyChanges(changes: readonly GroupChange[]): void {
     for (const change of changes) this.#append(change)
     if (changes.length > 0) this.check()
   }
@@ -192,10 +198,10 @@ export class SimCoordinator {
       this.#park(() => reply(response))
     }
     if (records.length === 0) return
-    const { reign } = this
+    const { failoverCount } = this
     const end = this.#log.length
     this.#timeline.after(this.#random.chance(0.05) ? this.#random.below(3000) : this.#random.below(20), () => {
-      if (this.reign === reign) this.#commitUpTo(end)
+      if (this.failoverCount === failoverCount) this.#commitUpTo(end)
     })
   }
 
@@ -220,11 +226,15 @@ function rebuilt(config: GroupConfig, records: readonly GroupRecord[]): GroupSha
 }
 
 function assertSame(left: GroupShard, right: GroupShard, what: string): void {
-  assert.deepEqual(bytesOf(left.checkpoint()), bytesOf(right.checkpoint()), `the leader's state is not ${what}`)
+  assert.deepEqual(
+    encodedRecords(left.checkpoint()),
+    encodedRecords(right.checkpoint()),
+    `the leader's state is not ${what}`,
+  )
   assert.equal(left.stateBytes, right.stateBytes, `the leader's size is not that of ${what}`)
 }
 
-function bytesOf(records: Iterable<GroupRecord>): string[] {
+function encodedRecords(records: Iterable<GroupRecord>): string[] {
   return [...records]
     .map((record) => {
       const { key, value } = encodeRecord(sorted(record))
@@ -245,7 +255,7 @@ function sorted(record: GroupRecord): GroupRecord {
 }
 
 /** Whether the member's next heartbeat would report a change, judging by the description alone. */
-function hasNews(group: GroupDescription, member: GroupDescription['members'][number]): boolean {
+function hasPendingChange(group: GroupDescription, member: GroupDescription['members'][number]): boolean {
   if (member.away) return false
   const isOwned = (topicId: string, partition: number): boolean =>
     group.members.some(

@@ -1,9 +1,10 @@
 /**
  * A simulated member process: a well-behaved client on an unreliable network.
  *
- * It sends the epoch that it last received, and follows a response with a new epoch with a full heartbeat. It releases
- * revoked partitions once the current record is processed. It commits as it goes, sometimes in a transaction. When
- * fenced, it drops everything and rejoins. It may be paused at any moment, and its requests in flight then arrive late.
+ * It sends the epoch that it last received. After receiving a new epoch, it sends a full heartbeat, which includes its
+ * subscription and owned partitions. It releases revoked partitions once the current record is processed. It commits as
+ * it goes, sometimes in a transaction. When fenced, it drops everything and rejoins. It may be paused at any moment,
+ * and its requests in flight then arrive late.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
@@ -22,47 +23,47 @@ import type { TransactionalWorld } from './sim-transactions.ts'
 export interface SimWorld extends TransactionalWorld {
   readonly timeline: Timeline
   readonly random: Random
-  /** Sends a heartbeat. `answer` may run late, never, or once for each duplicate of the request. */
-  heartbeat(request: HeartbeatRequest, answer: (response: HeartbeatResponse | StratalogError) => void): void
+  /** Sends a heartbeat. `onResponse` may run late, never, or once for each duplicate of the request. */
+  heartbeat(request: HeartbeatRequest, onResponse: (response: HeartbeatResponse | StratalogError) => void): void
   commit(
     sender: SimMember,
     memberEpoch: number,
     commits: readonly OffsetCommit[],
     transaction: TransactionId | null,
-    answer: (response: readonly CommittedOffset[] | StratalogError) => void,
+    onResponse: (response: readonly CommittedOffset[] | StratalogError) => void,
   ): void
   fetch(
     sender: SimMember,
     partitions: Assignment,
-    answer: (response: readonly CommittedOffset[] | StratalogError) => void,
+    onResponse: (response: readonly CommittedOffset[] | StratalogError) => void,
   ): void
   /** The member has processed the record at `offset`. */
   processed(topicId: string, partition: number, offset: number): void
 }
 
 /** A partition that the member holds. */
-interface Held {
+interface OwnedPartition {
   readonly topicId: string
   readonly partition: number
-  /** Next record; null until the committed offset is known. */
+  /** The offset of the next record; null until the committed offset is known. */
   position: number | null
   isLeaving: boolean
 }
 
-/** See the file's header. Owner: the simulation. */
+/** See the file's header. */
 export class SimMember {
   readonly groupId: string
   readonly memberId: string
   readonly instanceId: string
   readonly #world: SimWorld
   #subscription: Subscription
-  readonly #held = new Map<string, Held>()
+  readonly #held = new Map<string, OwnedPartition>()
   memberEpoch = 0
   /** Whether it has exited, and so neither sends nor receives. */
   isDead = false
   isLeaving = false
   #pausedUntilMs = 0
-  #needsFull = true
+  #needsFullHeartbeat = true
   /** The number of the pending request. Responses to other requests are stale. */
   #requestNumber = 0
   #isWaiting = false
@@ -74,7 +75,7 @@ export class SimMember {
     this.memberId = memberId
     this.instanceId = instanceId
     this.#subscription = subscription
-    this.#beat()
+    this.#heartbeat()
     this.#work()
   }
 
@@ -93,7 +94,7 @@ export class SimMember {
 
   resubscribe(subscription: Subscription): void {
     this.#subscription = subscription
-    this.#needsFull = true
+    this.#needsFullHeartbeat = true
   }
 
   /** Pauses the member, like a process that gets no CPU time. */
@@ -135,64 +136,65 @@ export class SimMember {
   }
 
   /** Runs `step` when the process is next scheduled; never if it is dead. */
-  #run(delayMs: number, step: () => void): void {
+  #schedule(delayMs: number, step: () => void): void {
     const { timeline } = this.#world
     timeline.after(delayMs, () => {
       if (this.isDead) return
-      if (this.#pausedUntilMs > timeline.now) this.#run(this.#pausedUntilMs - timeline.now, step)
+      if (this.#pausedUntilMs > timeline.now) this.#schedule(this.#pausedUntilMs - timeline.now, step)
       else step()
     })
   }
 
-  #beat(): void {
-    const number = ++this.#requestNumber
-    const isFull = this.#needsFull || this.memberEpoch === 0
+  #heartbeat(): void {
+    const requestNumber = ++this.#requestNumber
+    const isFull = this.#needsFullHeartbeat || this.memberEpoch === 0
     const subscription = this.#subscription
     this.#isWaiting = true
     this.#world.heartbeat(this.#request(isFull), (response) =>
-      this.#run(0, () => {
-        if (number !== this.#requestNumber || !this.#isWaiting) return
+      this.#schedule(0, () => {
+        if (requestNumber !== this.#requestNumber || !this.#isWaiting) return
         this.#isWaiting = false
-        this.#answered(response)
-        if (this.#subscription !== subscription) this.#needsFull = true
-        this.#run(this.#needsFull ? 1 : this.#intervalMs, () => this.#beatIfDue(number))
+        this.#onHeartbeatResponse(response)
+        if (this.#subscription !== subscription) this.#needsFullHeartbeat = true
+        this.#schedule(this.#needsFullHeartbeat ? 1 : this.#intervalMs, () => this.#heartbeatIfDue(requestNumber))
       }),
     )
-    this.#run(2000, () => {
-      if (number === this.#requestNumber && this.#isWaiting) this.#beat()
+    this.#schedule(2000, () => {
+      if (requestNumber === this.#requestNumber && this.#isWaiting) this.#heartbeat()
     })
   }
 
-  #beatIfDue(number: number): void {
-    if (number === this.#requestNumber && !this.#isWaiting) this.#beat()
+  #heartbeatIfDue(requestNumber: number): void {
+    if (requestNumber === this.#requestNumber && !this.#isWaiting) this.#heartbeat()
   }
 
-  #answered(response: HeartbeatResponse | StratalogError): void {
+  #onHeartbeatResponse(response: HeartbeatResponse | StratalogError): void {
     if (response instanceof StratalogError) {
       if (response.code === 'UNKNOWN_MEMBER_ID' || response.code === 'FENCED_MEMBER_EPOCH') {
         this.#held.clear()
         this.memberEpoch = 0
       }
-      this.#needsFull = true
+      this.#needsFullHeartbeat = true
       this.#intervalMs = 500
       return
     }
-    this.#needsFull = response.memberEpoch !== this.memberEpoch
+    this.#needsFullHeartbeat = response.memberEpoch !== this.memberEpoch
     this.memberEpoch = response.memberEpoch
     this.#intervalMs = response.heartbeatIntervalMs
-    if (response.assignment !== null) this.#assigned(response.assignment)
+    if (response.assignment !== null) this.#onAssigned(response.assignment)
   }
 
-  #assigned(assignment: Assignment): void {
+  #onAssigned(assignment: Assignment): void {
     for (const held of this.#held.values()) {
       if (hasPartition(assignment, held.topicId, held.partition) || held.isLeaving) continue
       held.isLeaving = true
       const slow = this.#world.random.chance(0.2)
-      this.#run(this.#world.random.below(slow ? 8000 : 200), () => this.#giveUp(held))
+      this.#schedule(this.#world.random.below(slow ? 8000 : 200), () => this.#release(held))
     }
-    // Some start immediately, others after their hooks. Until then they do not report the partition as owned.
+    // Some members start immediately, others after their rebalance hooks. Until then they do not report the new
+    // partitions as owned.
     const { memberEpoch } = this
-    this.#run(this.#world.random.chance(0.8) ? 0 : this.#world.random.below(1500), () => {
+    this.#schedule(this.#world.random.chance(0.8) ? 0 : this.#world.random.below(1500), () => {
       if (this.memberEpoch === memberEpoch) this.#take(assignment)
     })
   }
@@ -207,24 +209,25 @@ export class SimMember {
     this.#fetch()
   }
 
-  #giveUp(held: Held): void {
+  #release(held: OwnedPartition): void {
     if (this.#held.get(keyOf(held.topicId, held.partition)) !== held) return
     this.#commit()
     this.#held.delete(keyOf(held.topicId, held.partition))
-    this.#needsFull = true
-    if (!this.#isWaiting) this.#beat()
+    this.#needsFullHeartbeat = true
+    if (!this.#isWaiting) this.#heartbeat()
   }
 
   #fetch(): void {
-    const open = [...this.#held.values()].filter(({ position }) => position === null)
-    if (open.length === 0 || this.memberEpoch === 0) return
-    const wanted = assignmentOf(open.map(({ topicId, partition }) => [topicId, [partition]] as const))
+    const withoutPosition = [...this.#held.values()].filter(({ position }) => position === null)
+    if (withoutPosition.length === 0 || this.memberEpoch === 0) return
+    const wanted = assignmentOf(withoutPosition.map(({ topicId, partition }) => [topicId, [partition]] as const))
     this.#world.fetch(this, wanted, (response) =>
-      this.#run(0, () => {
+      this.#schedule(0, () => {
         if (response instanceof StratalogError) return
         for (const { topicId, partition, offset, error } of response) {
           const held = this.#held.get(keyOf(topicId, partition))
-          if (error === null && held !== undefined && open.includes(held)) held.position ??= Math.max(offset, 0)
+          if (error === null && held !== undefined && withoutPosition.includes(held))
+            held.position ??= Math.max(offset, 0)
         }
       }),
     )
@@ -240,7 +243,7 @@ export class SimMember {
     }
     if (random.chance(0.3)) this.#commit()
     this.#fetch()
-    this.#run(50 + random.below(200), () => this.#work())
+    this.#schedule(50 + random.below(200), () => this.#work())
   }
 
   #commit(): void {
@@ -257,8 +260,8 @@ export class SimMember {
     if (commits.length === 0 || memberEpoch === 0) return
     if (this.#world.random.chance(0.75)) this.#world.commit(this, memberEpoch, commits, null, () => {})
     else {
-      this.#world.transact(this, commits, (transaction, marked, answer) =>
-        this.#world.commit(this, memberEpoch, marked, transaction, answer),
+      this.#world.transact(this, commits, (transaction, marked, onResponse) =>
+        this.#world.commit(this, memberEpoch, marked, transaction, onResponse),
       )
     }
   }

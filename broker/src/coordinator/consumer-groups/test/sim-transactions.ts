@@ -17,13 +17,13 @@ import type { GroupRecord } from '../group-records.ts'
 import type { CommittedOffset, OffsetCommit } from '../group-types.ts'
 import type { SimCoordinator } from './sim-coordinator.ts'
 
-type Answer<Response> = (response: Response | StratalogError) => void
+type ResponseCallback<Response> = (response: Response | StratalogError) => void
 
 /** Sends offsets to a group, to be committed with the transaction. */
 export type Stage = (
   transaction: TransactionId,
   commits: readonly OffsetCommit[],
-  answer: Answer<readonly CommittedOffset[]>,
+  onResponse: ResponseCallback<readonly CommittedOffset[]>,
 ) => void
 
 export interface TransactionalMember {
@@ -42,7 +42,7 @@ export interface SimTransactionsOptions {
   readonly coordinator: SimCoordinator
   /** Sends a request and its response over the network. */
   readonly send: <Response>(
-    answer: (response: Response) => void,
+    onResponse: (response: Response) => void,
     deliver: (reply: (response: Response) => void) => void,
   ) => void
   /** The offset that is committed in the log; undefined = none, or the topic was deleted. */
@@ -54,14 +54,14 @@ interface Transaction extends TransactionId {
   readonly groupId: string
   outcome: Outcome | null
   /** Whether the group may not know the outcome yet. */
-  isOwed: boolean
+  isEndMarkerPending: boolean
   /** The offsets that the group has confirmed. */
   staged: readonly CommittedOffset[]
 }
 
 /** After this time a group queries the outcome of a transaction. */
-const ASK_AFTER_MS = 5000
-const REPEAT_MS = 300
+const QUERY_AFTER_MS = 5000
+const RETRY_INTERVAL_MS = 300
 
 export class SimTransactions implements TransactionalWorld {
   readonly #options: SimTransactionsOptions
@@ -69,7 +69,7 @@ export class SimTransactions implements TransactionalWorld {
   /** The next transactions of producers that have none open. */
   readonly #free: TransactionId[] = []
   /** Highest offset of committed transactions by group and partition. */
-  readonly #floors = new Map<string, number>()
+  readonly #committedFloors = new Map<string, number>()
   #producerCount = 0
 
   constructor(options: SimTransactionsOptions) {
@@ -80,34 +80,35 @@ export class SimTransactions implements TransactionalWorld {
     const { timeline, random } = this.#options
     const { groupId } = member
     const id = this.#free.pop() ?? { producerId: ++this.#producerCount, producerEpoch: 0 }
-    const transaction: Transaction = { ...id, groupId, outcome: null, isOwed: true, staged: [] }
+    const transaction: Transaction = { ...id, groupId, outcome: null, isEndMarkerPending: true, staged: [] }
     this.#transactions.set(nameOf(id), transaction)
-    let isAnswered = false
+    let hasResponse = false
     const marked = commits.map((each) => ({ ...each, metadata: nameOf(id) }))
     stage(id, marked, (response) => {
-      if (isAnswered || transaction.outcome !== null) return
-      isAnswered = true
+      if (hasResponse || transaction.outcome !== null) return
+      hasResponse = true
       const staged = Array.isArray(response) ? (response as readonly CommittedOffset[]) : []
-      const isWhole = staged.length > 0 && staged.every(({ error }) => error === null)
-      if (isWhole) transaction.staged = staged
-      const thinkingMs = random.chance(0.1) ? random.below(8000) : random.below(50)
-      timeline.after(thinkingMs, () => {
+      const isFullyStaged = staged.length > 0 && staged.every(({ error }) => error === null)
+      if (isFullyStaged) transaction.staged = staged
+      const decisionDelayMs = random.chance(0.1) ? random.below(8000) : random.below(50)
+      timeline.after(decisionDelayMs, () => {
         // A process may leave its group before it ends the transaction, or die.
         if (member.isDead && random.chance(0.5)) return
-        this.#decide(transaction, isWhole && random.chance(0.8) ? 'commit' : 'abort')
+        this.#decide(transaction, isFullyStaged && random.chance(0.8) ? 'commit' : 'abort')
       })
     })
   }
 
   /** Queries transactions that their producers have not ended, as a group does. */
-  ask(): void {
+  queryOpenTransactions(): void {
     const { coordinator, random } = this.#options
     for (const each of coordinator.shard.offsets.staged(coordinator.nowMs)) {
-      if ((!each.isAbandoned && each.ageMs < ASK_AFTER_MS) || random.chance(0.5)) continue
+      if ((!each.isAbandoned && each.ageMs < QUERY_AFTER_MS) || random.chance(0.5)) continue
       const transaction = this.#transactions.get(nameOf(each))!
       if (transaction.outcome === null) this.#decide(transaction, 'abort')
       // A duplicate staging request arrived after the transaction ended.
-      else if (!transaction.isOwed) this.#end({ ...transaction, outcome: 'abort' }, () => undefined)
+      else if (!transaction.isEndMarkerPending)
+        this.#sendEndMarker({ ...transaction, outcome: 'abort' }, () => undefined)
     }
   }
 
@@ -116,9 +117,9 @@ export class SimTransactions implements TransactionalWorld {
     if (record.type !== 'offset') return
     if (record.value === null) {
       const key = keyOf(record.groupId, record)
-      this.#floors.delete(key)
+      this.#committedFloors.delete(key)
       for (const transaction of this.#transactions.values()) {
-        if (transaction.isOwed)
+        if (transaction.isEndMarkerPending)
           transaction.staged = transaction.staged.filter((each) => keyOf(transaction.groupId, each) !== key)
       }
       return
@@ -129,13 +130,13 @@ export class SimTransactions implements TransactionalWorld {
     assert.equal(outcome, 'commit', `an offset of transaction ${metadata} is visible, and its outcome is ${outcome}`)
   }
 
-  /** @returns a function that checks the response to a start offset request made now. */
+  /** Call it when an offset fetch is sent. Returns a function that checks the response against the commits so far. */
   expectStart(groupId: string): (offsets: readonly CommittedOffset[]) => void {
-    const before = new Map(this.#floors)
+    const before = new Map(this.#committedFloors)
     return (offsets) => {
       for (const each of offsets) {
         const key = keyOf(groupId, each)
-        const floor = Math.min(before.get(key) ?? 0, this.#floors.get(key) ?? 0)
+        const floor = Math.min(before.get(key) ?? 0, this.#committedFloors.get(key) ?? 0)
         if (each.error !== null || !this.#options.hasTopic(each.topicId)) continue
         assert.ok(
           Math.max(each.offset, 0) >= floor,
@@ -150,18 +151,18 @@ export class SimTransactions implements TransactionalWorld {
     const { coordinator } = this.#options
     for (const { ageMs, ...transaction } of coordinator.shard.offsets.staged(coordinator.nowMs)) {
       assert.ok(
-        ageMs < ASK_AFTER_MS + 2000,
+        ageMs < QUERY_AFTER_MS + 2000,
         `${nameOf(transaction)} is open in ${transaction.groupId} after ${ageMs} ms`,
       )
     }
   }
 
-  /** A producer's next transaction is decided when its last one has ended in the group. */
+  /** Decides the outcome, but only once the producer's previous transaction has ended in the group. */
   #decide(transaction: Transaction, outcome: Outcome): void {
     if (transaction.outcome !== null) return
     const { groupId, producerId, producerEpoch, staged } = transaction
     const last = this.#transactions.get(nameOf({ producerId, producerEpoch: producerEpoch - 1 }))
-    if (last?.isOwed) {
+    if (last?.isEndMarkerPending) {
       this.#options.timeline.after(20, () => this.#decide(transaction, outcome))
       return
     }
@@ -169,24 +170,25 @@ export class SimTransactions implements TransactionalWorld {
     if (outcome === 'commit') {
       for (const each of staged) {
         const key = keyOf(groupId, each)
-        this.#floors.set(key, Math.max(each.offset, this.#floors.get(key) ?? 0))
+        this.#committedFloors.set(key, Math.max(each.offset, this.#committedFloors.get(key) ?? 0))
       }
     }
     this.#free.push({ producerId, producerEpoch: producerEpoch + 1 })
-    this.#tell(transaction)
+    this.#deliverEndMarker(transaction)
   }
 
-  #tell(transaction: Transaction): void {
-    if (!transaction.isOwed) return
-    this.#end(transaction, () => {
-      if (!transaction.isOwed) return
-      transaction.isOwed = false
+  /** Sends the end marker repeatedly until the group confirms it. */
+  #deliverEndMarker(transaction: Transaction): void {
+    if (!transaction.isEndMarkerPending) return
+    this.#sendEndMarker(transaction, () => {
+      if (!transaction.isEndMarkerPending) return
+      transaction.isEndMarkerPending = false
       if (transaction.outcome === 'commit') this.#checkVisible(transaction)
     })
-    this.#options.timeline.after(REPEAT_MS, () => this.#tell(transaction))
+    this.#options.timeline.after(RETRY_INTERVAL_MS, () => this.#deliverEndMarker(transaction))
   }
 
-  #end({ groupId, producerId, producerEpoch, outcome }: Transaction, confirmed: () => void): void {
+  #sendEndMarker({ groupId, producerId, producerEpoch, outcome }: Transaction, confirmed: () => void): void {
     const { coordinator, send } = this.#options
     send(confirmed, (reply: (response: unknown) => void) =>
       coordinator.handle(

@@ -5,7 +5,7 @@ import { JobLedger } from '../job-ledger.ts'
 import type { DeadJob, Delivery, DeliveryId, JobContent, Outcome, QueueRules, WorkerOptions } from '../queue-types.ts'
 import { Worker } from '../waiting-workers.ts'
 
-const PLACE = { groupId: 'emails', topicId: 'a'.repeat(32), partition: 0 }
+const QUEUE_PARTITION = { groupId: 'emails', topicId: 'a'.repeat(32), partition: 0 }
 const RULES = {
   attemptsMax: 5,
   backoffMs: 1000,
@@ -16,7 +16,7 @@ const RULES = {
 }
 
 export const LOCK_MS = 30_000
-const READ_COUNT = 500
+const JOBS_PER_READ = 500
 
 /** A worker that collects its deliveries in `jobs`. */
 export interface TestWorker {
@@ -28,7 +28,7 @@ export interface TestWorker {
 export class OneQueue {
   readonly #rules: QueueRules
   readonly #options: Partial<JobDispatchOptions>
-  readonly #log = new GroupQueues(PLACE.groupId)
+  readonly #log = new GroupQueues(QUEUE_PARTITION.groupId)
   readonly #contents: JobContent[] = []
   #epoch = 0
   #loadedCount = 0
@@ -46,9 +46,9 @@ export class OneQueue {
 
   /** Fails over to a coordinator with the saved state. Workers must rejoin. */
   failOver(): void {
-    this.ledger = new JobLedger(PLACE, this.#log.get(PLACE.topicId, 0), 0)
+    this.ledger = new JobLedger(QUEUE_PARTITION, this.#log.get(QUEUE_PARTITION.topicId, 0), 0)
     this.dispatch = new JobDispatch({
-      groupId: PLACE.groupId,
+      groupId: QUEUE_PARTITION.groupId,
       ledgers: [this.ledger],
       epoch: ++this.#epoch,
       rules: this.#rules,
@@ -62,14 +62,14 @@ export class OneQueue {
     this.run()
   }
 
-  put(count: number, key: string | null = null, texts: Readonly<Record<string, string>> = {}): void {
-    const headers = Object.entries(texts).map(([name, text]) => ({ key: name, value: Buffer.from(text) }))
+  put(count: number, key: string | null = null, headerValues: Readonly<Record<string, string>> = {}): void {
+    const headers = Object.entries(headerValues).map(([name, text]) => ({ key: name, value: Buffer.from(text) }))
     const content = { timestampMs: this.nowMs, key: key === null ? null : Buffer.from(key), value: null, headers }
     for (let i = 0; i < count; i++) this.#contents.push(content)
     this.run()
   }
 
-  /** @param count the number of jobs that the worker can accept. */
+  /** Adds a worker with credit for `count` jobs. */
   join(count: number, options: Partial<WorkerOptions> = {}): TestWorker {
     const [jobs, lost]: [Delivery[], DeliveryId[]] = [[], []]
     const worker = new Worker({
@@ -92,9 +92,12 @@ export class OneQueue {
     this.run()
   }
 
-  /** @returns the error code, or null. */
+  /**
+   * Reports the outcome of a delivery, as a worker does.
+   * @returns the error code, or null.
+   */
   settle(delivery: DeliveryId, outcome: Outcome = { kind: 'done' }): string | null {
-    const error = this.dispatch.settle({ delivery, outcome }, this.nowMs)
+    const error = this.dispatch.applyResult({ delivery, outcome }, this.nowMs)
     this.run()
     return error?.code ?? null
   }
@@ -106,20 +109,20 @@ export class OneQueue {
 
   /** Runs all pending work. */
   run(): void {
-    for (let isOver = false; !isOver; ) {
+    for (let isIdle = false; !isIdle; ) {
       const { dead, missing } = this.dispatch.run(this.nowMs)
       this.dead.push(...dead)
-      for (const place of missing) this.dispatch.addMissing(place, this.#contents[place.offset] ?? null)
+      for (const position of missing) this.dispatch.addMissing(position, this.#contents[position.offset] ?? null)
       for (const record of this.dispatch.takeChanges()) this.#log.apply(record)
-      const hasMore = this.dispatch.saved() || missing.length > 0
-      isOver = !this.#readAhead() && !hasMore
+      const hasMore = this.dispatch.onSaved() || missing.length > 0
+      isIdle = !this.#readAhead() && !hasMore
     }
   }
 
   #readAhead(): boolean {
     if (!this.dispatch.needsMore(0) || this.#loadedCount === this.#contents.length) return false
-    const contents = this.#contents.slice(this.#loadedCount, this.#loadedCount + READ_COUNT)
-    this.dispatch.addFresh(
+    const contents = this.#contents.slice(this.#loadedCount, this.#loadedCount + JOBS_PER_READ)
+    this.dispatch.addNewJobs(
       0,
       contents.map((content, i) => ({ offset: this.#loadedCount + i, content })),
     )

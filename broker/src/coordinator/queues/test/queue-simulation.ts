@@ -37,10 +37,10 @@ const LOCK_MS = 1000
 const BACKOFF_MS = 50
 const RULES = { attemptsMax: 3, backoffMs: BACKOFF_MS, backoffMaxMs: 400, ttlMs: Number.POSITIVE_INFINITY }
 /** Maximum number of jobs of other priorities between two jobs of one priority. */
-const PASSED_COUNT_MAX = 11
+const OVERTAKEN_COUNT_MAX = 11
 
 /** A delivery that a worker has received and may still report on. */
-interface Held {
+interface HeldDelivery {
   readonly worker: SimWorker
   readonly delivery: Delivery
 }
@@ -54,7 +54,7 @@ interface SimWorker {
 /** Records being written to the log, and the callbacks that wait for them. */
 interface Save {
   readonly records: readonly GroupRecord[]
-  readonly answers: readonly (() => void)[]
+  readonly callbacks: readonly (() => void)[]
 }
 
 export class QueueSimulation implements TransactionsQueue {
@@ -65,9 +65,9 @@ export class QueueSimulation implements TransactionsQueue {
   readonly #crashes = new SimCrashes()
   readonly #changesControls: boolean
   readonly #savesDeliveries: boolean
-  /** By partition: the jobs that the coordinator knows to be in the log. */
+  /** By partition: the number of jobs that the coordinator knows to be in the log. */
   #knownCounts: number[] = Array.from({ length: PARTITIONS }, () => 0)
-  /** A confirmation in flight, with the counts that it has found. */
+  /** The in-flight check of the partitions' ends that the dispatcher requested, and the job counts that it found. */
   #confirmation: { readonly ticket: number; readonly counts: number[] } | null = null
   #nowMs = 1000
   #isHealing = false
@@ -77,32 +77,32 @@ export class QueueSimulation implements TransactionsQueue {
   readonly #log = new GroupShard(CONFIG)
   /** The current coordinator's in-memory state of the group. */
   #shard!: GroupShard
-  /** Its records that are not being saved yet. */
+  /** The records that `#shard` has produced and that are not part of a save yet. */
   #unsaved: GroupRecord[] = []
   readonly #transactions: SimTransactions
   #coordinator: Coordinator
-  readonly #loaded: number[] = Array.from({ length: PARTITIONS }, () => 0)
+  /** By partition: the number of jobs that the coordinator has read. */
+  readonly #loadedCounts: number[] = Array.from({ length: PARTITIONS }, () => 0)
   /** The start offset of each partition. */
   readonly #logStarts: number[] = Array.from({ length: PARTITIONS }, () => 0)
   readonly #workers: SimWorker[] = []
-  #held: Held[] = []
+  #held: HeldDelivery[] = []
   /** Only one save is in flight; later ones wait for it. */
   #save: Save | null = null
-  #answers: (() => void)[] = []
-  /** The remaining fields belong to the current coordinator. */
-  #dying: DispatchEffects['dead'][number][] = []
+  #nextSaveCallbacks: (() => void)[] = []
+  // The remaining fields belong to the current coordinator.
+  #pendingDeadLetters: DispatchEffects['dead'][number][] = []
   /** Jobs whose contents are being read from the log. */
-  #asked: JobPosition[] = []
-  /** Claims that are limited to one partition. */
-  readonly #limited = new Map<Claim, number>()
-  /** The active exclusive worker. */
-  #onlyWorker: SimWorker | null = null
+  #pendingContentReads: JobPosition[] = []
+  /** Claims that are limited to one partition, each with that partition. */
+  readonly #partitionClaims = new Map<Claim, number>()
+  #activeExclusiveWorker: SimWorker | null = null
   /** The number of jobs that each worker received in the current round. */
-  readonly #shares = new Map<SimWorker, number>()
-  /** The number of new jobs among them. */
+  readonly #roundDeliveryCounts = new Map<SimWorker, number>()
+  /** The number of jobs in the current round that were delivered for the first time. */
   #freshCount = 0
   /** By partition: how many new jobs of other partitions overtook its waiting jobs since it was last served. */
-  readonly #passed = Array.from({ length: PARTITIONS }, () => ({ count: 0, nextOffset: 0 }))
+  readonly #overtaken = Array.from({ length: PARTITIONS }, () => ({ count: 0, nextOffset: 0 }))
 
   constructor(seed: number) {
     this.#random = new Random(seed)
@@ -132,64 +132,64 @@ export class QueueSimulation implements TransactionsQueue {
 
   #step(): void {
     this.#nowMs += this.#random.below(40)
-    const what = this.#random.below(206)
-    if (what < 40) for (let count = this.#rules.hasPriorities ? 4 : 1; count > 0; count--) this.#put()
-    else if (what < 76) this.#want()
-    else if (what < 90) this.#takeOf(this.#random.below(PARTITIONS))
-    else if (what < 149) this.#speak()
-    else if (what < 179) this.#endSave()
-    else if (what < 185) this.#leave()
-    else if (what < 191) this.#writeDeadLetter()
-    else if (what < 193) this.#nowMs += LOCK_MS
-    else if (what < 196) this.#drop(this.#random.below(PARTITIONS))
-    else if (what < 200) this.#failOver()
-    else if (what < 203) this.#remove()
+    const roll = this.#random.below(206)
+    if (roll < 40) for (let count = this.#rules.hasPriorities ? 4 : 1; count > 0; count--) this.#put()
+    else if (roll < 76) this.#grantCredit()
+    else if (roll < 90) this.#takeFromPartition(this.#random.below(PARTITIONS))
+    else if (roll < 149) this.#reportRandomOutcome()
+    else if (roll < 179) this.#endSave()
+    else if (roll < 185) this.#leave()
+    else if (roll < 191) this.#writeDeadLetter()
+    else if (roll < 193) this.#nowMs += LOCK_MS
+    else if (roll < 196) this.#dropOldJobs(this.#random.below(PARTITIONS))
+    else if (roll < 200) this.#failOver()
+    else if (roll < 203) this.#remove()
     else if (this.#changesControls) this.#changeControls()
-    this.#transact()
-    this.#react()
+    this.#stepTransactions()
+    this.#runCoordinator()
   }
 
-  /** Stops the faults, with workers that are fast and correct. */
+  /** Runs one step without faults, in which the workers are fast and correct. */
   #heal(): void {
     this.#nowMs += 20
     const [held] = this.#held
-    if (held === undefined) this.#want()
-    else this.#say(held, { kind: 'done' })
-    this.#transact()
+    if (held === undefined) this.#grantCredit()
+    else this.#reportOutcome(held, { kind: 'done' })
+    this.#stepTransactions()
     this.#endSave()
     this.#writeDeadLetter()
-    this.#react()
+    this.#runCoordinator()
   }
 
-  #transact(): void {
+  #stepTransactions(): void {
     for (const each of this.#coordinator.dispatch.staged.takeAbandoned()) this.#shard.queues.staged.abandon('g', each)
     this.#transactions.step(this.#shard.offsets.staged(this.#nowMs), this.#nowMs, this.#isHealing)
   }
 
-  /** Mirrors StagedEnds. */
+  /** Applies a transaction marker to the staged jobs, as StagedEnds does in the broker. */
   endStaged({ producerId, producerEpoch, outcome }: Marker, done: Iterable<SimJob>, confirmed: () => void): void {
     const { dispatch } = this.#coordinator
     const forget = (epoch: number, end: Marker['outcome']): void => {
-      this.#note(this.#shard.offsets.endStaged('g', producerId, epoch, end, this.#nowMs))
+      this.#collectRecords(this.#shard.offsets.endStaged('g', producerId, epoch, end, this.#nowMs))
     }
     const isStaged = this.#shard.queues.staged.topicIds('g', producerId, producerEpoch).length > 0
     if (!isStaged || outcome === 'abort') {
       forget(producerEpoch, outcome)
       if (isStaged) dispatch.endStaged(producerId, producerEpoch, 'abort')
-      this.#answers.push(confirmed)
+      this.#nextSaveCallbacks.push(confirmed)
       return
     }
     forget(producerEpoch - 1, 'abort')
     dispatch.endStaged(producerId, producerEpoch - 1, 'abort')
     dispatch.endStaged(producerId, producerEpoch, 'commit')
     for (const job of done) if (!job.hasEnded) this.#end(job)
-    this.#answers.push(() => {
+    this.#nextSaveCallbacks.push(() => {
       forget(producerEpoch, outcome)
-      this.#answers.push(confirmed)
+      this.#nextSaveCallbacks.push(confirmed)
     })
   }
 
-  #note(result: Result<unknown>): void {
+  #collectRecords(result: Result<unknown>): void {
     assert.ok('records' in result, String(result))
     this.#unsaved.push(...result.records)
   }
@@ -201,7 +201,7 @@ export class QueueSimulation implements TransactionsQueue {
 
   #put(): void {
     const partition = this.#random.below(PARTITIONS)
-    // Some offsets have no job, and those of a page are written together.
+    // Leave gaps between offsets, so that the jobs spread over several pages (the unit in which job state is saved).
     const gap = this.#random.below(5) === 0 ? this.#random.below(QUEUE_PAGE_OFFSETS) : 0
     const offset = (this.#jobs.of(partition).at(-1)?.offset ?? -1) + 1 + gap
     const key = this.#random.below(5) === 0 ? null : Buffer.from(this.#pick(['a', 'b', 'c', 'd', 'e', 'f'])!)
@@ -232,28 +232,28 @@ export class QueueSimulation implements TransactionsQueue {
     this.#end(job)
   }
 
-  #want(): void {
+  #grantCredit(): void {
     const { worker } = this.#pick(this.#workers)!
     const aheadCount = this.#random.below(4) === 0 ? 1 + this.#random.below(3) : 0
     this.#coordinator.dispatch.grantCredit(worker, 1 + this.#random.below(3), aheadCount)
   }
 
-  #takeOf(partition: number): void {
+  #takeFromPartition(partition: number): void {
     const taker = this.#pick(this.#workers)!
     const deliver: Claim['deliver'] = (deliveries) => {
-      this.#limited.delete(claim)
+      this.#partitionClaims.delete(claim)
       for (const delivery of deliveries) {
         assert.equal(delivery.partition, partition, 'a job is of another partition than was asked for')
-        this.#given(taker, delivery, 'single')
+        this.#onDelivered(taker, delivery, 'single')
       }
     }
     const count = 1 + this.#random.below(3)
     const claim = this.#coordinator.dispatch.take(taker.worker, count, deliver, new Set([partition]))
-    this.#limited.set(claim, partition)
+    this.#partitionClaims.set(claim, partition)
   }
 
   /** A worker reports a result, possibly for a job that it no longer holds. */
-  #speak(): void {
+  #reportRandomOutcome(): void {
     const held = this.#pick(this.#held)
     if (held === undefined) return
     const delayMs = this.#random.below(300)
@@ -268,21 +268,22 @@ export class QueueSimulation implements TransactionsQueue {
       { kind: 'give-back' },
     ]
     const place = this.#random.below(outcomes.length + 2)
-    if (place < outcomes.length) this.#say(held, outcomes[place]!)
+    if (place < outcomes.length) this.#reportOutcome(held, outcomes[place]!)
     else this.#stage(held)
   }
 
-  #stage(held: Held): void {
+  #stage(held: HeldDelivery): void {
     const transaction = this.#transactions.pick()
     const { producerId, producerEpoch } = transaction
-    const error = this.#say(held, { kind: 'stage', transaction: { producerId, producerEpoch } })
-    if (error === null) this.#answers.push(this.#transactions.staged(transaction, this.#jobs.at(held.delivery)))
+    const error = this.#reportOutcome(held, { kind: 'stage', transaction: { producerId, producerEpoch } })
+    if (error === null)
+      this.#nextSaveCallbacks.push(this.#transactions.recordStaged(transaction, this.#jobs.at(held.delivery)))
   }
 
-  #say(held: Held, outcome: Outcome): StratalogError | null {
+  #reportOutcome(held: HeldDelivery, outcome: Outcome): StratalogError | null {
     const { delivery } = held
     const job = this.#jobs.at(delivery)
-    const error = this.#coordinator.dispatch.settle({ delivery, outcome }, this.#nowMs)
+    const error = this.#coordinator.dispatch.applyResult({ delivery, outcome }, this.#nowMs)
     const isOver = outcome.kind !== 'extend' && outcome.kind !== 'progress' && outcome.kind !== 'stage'
     if (isOver) this.#held = this.#held.filter((each) => each !== held)
     const { holder } = job
@@ -293,7 +294,7 @@ export class QueueSimulation implements TransactionsQueue {
     if (outcome.kind === 'done') this.#end(job)
     else if (outcome.kind === 'give-back') job.deliveryCount--
     else if (outcome.kind === 'retry') {
-      this.#crashes.reported(job)
+      this.#crashes.onResultReported(job)
       const delayMs = outcome.delayMs ?? 0.8 * Math.min(RULES.backoffMaxMs, BACKOFF_MS * 2 ** (job.deliveryCount - 1))
       job.notBeforeMs = this.#nowMs + Math.floor(delayMs)
     }
@@ -302,13 +303,13 @@ export class QueueSimulation implements TransactionsQueue {
 
   #end(job: SimJob): void {
     job.hasEnded = true
-    this.#answers.push(() => {
+    this.#nextSaveCallbacks.push(() => {
       job.isEndStored = true
     })
   }
 
-  /** Jobs are purged, or their records deleted without notifying the queue. */
-  #drop(partition: number): void {
+  /** Purges the jobs before a random offset, or deletes their records without notifying the queue. */
+  #dropOldJobs(partition: number): void {
     const jobs = this.#jobs.of(partition)
     const endOffset = this.#pick(jobs)?.offset ?? 0
     const dropped = jobs.filter(({ offset }) => offset < endOffset)
@@ -331,16 +332,17 @@ export class QueueSimulation implements TransactionsQueue {
       ({ worker, delivery }) => worker === gone && this.#jobs.at(delivery).holder === delivery,
     )
     this.#coordinator.dispatch.remove(gone.worker)
-    if (gone === this.#onlyWorker) this.#onlyWorker = null
-    for (const claim of this.#limited.keys()) if (claim.worker === gone.worker) this.#limited.delete(claim)
+    if (gone === this.#activeExclusiveWorker) this.#activeExclusiveWorker = null
+    for (const claim of this.#partitionClaims.keys())
+      if (claim.worker === gone.worker) this.#partitionClaims.delete(claim)
     for (const { delivery } of gone.isBound ? held : []) {
-      this.#takenBack(delivery)
-      if (held.length > 1) this.#crashes.lostTogether(this.#jobs.at(delivery))
+      this.#onDeliveryLost(delivery)
+      if (held.length > 1) this.#crashes.onLostWithOthers(this.#jobs.at(delivery))
     }
     this.#join(gone.isBound, gone.isExclusive)
   }
 
-  #takenBack(delivery: JobPosition & { readonly attempt: number; readonly epoch: number }): void {
+  #onDeliveryLost(delivery: JobPosition & { readonly attempt: number; readonly epoch: number }): void {
     const job = this.#jobs.at(delivery)
     if (job.holder?.attempt === delivery.attempt && job.holder.epoch === delivery.epoch) this.#jobs.lose(job)
   }
@@ -350,13 +352,13 @@ export class QueueSimulation implements TransactionsQueue {
     const records = this.#save?.records ?? []
     this.#apply(records.slice(0, this.#random.below(records.length + 1)))
     this.#save = null
-    this.#answers = []
+    this.#nextSaveCallbacks = []
     this.#unsaved = []
-    this.#dying = []
-    this.#asked = []
-    this.#limited.clear()
-    this.#onlyWorker = null
-    for (const passed of this.#passed) passed.count = 0
+    this.#pendingDeadLetters = []
+    this.#pendingContentReads = []
+    this.#partitionClaims.clear()
+    this.#activeExclusiveWorker = null
+    for (const passed of this.#overtaken) passed.count = 0
     this.#confirmation = null
     this.#controls.failOver()
     this.#crashes.failOver()
@@ -365,9 +367,9 @@ export class QueueSimulation implements TransactionsQueue {
     this.#coordinator = this.#newCoordinator()
     this.#jobs.takeOver(former, this.#coordinator, this.#nowMs)
     for (const [partition, { nextOffset }] of this.#coordinator.ledgers.entries()) {
-      this.#loaded[partition] = this.#jobs.of(partition).filter(({ offset }) => offset < nextOffset).length
+      this.#loadedCounts[partition] = this.#jobs.of(partition).filter(({ offset }) => offset < nextOffset).length
     }
-    this.#knownCounts = [...this.#loaded]
+    this.#knownCounts = [...this.#loadedCounts]
     for (const each of this.#workers) each.worker = this.#newWorker(each)
   }
 
@@ -389,7 +391,7 @@ export class QueueSimulation implements TransactionsQueue {
       rules: this.#rules,
       random,
       staged,
-      isBehind: (partition) => this.#loaded[partition]! < this.#knownCounts[partition]!,
+      isBehind: (partition) => this.#loadedCounts[partition]! < this.#knownCounts[partition]!,
       mayExpire: () => true,
       savesDeliveries: this.#savesDeliveries,
     })
@@ -405,9 +407,9 @@ export class QueueSimulation implements TransactionsQueue {
 
   #newWorker(each: SimWorker): Worker {
     const deliver = (deliveries: readonly Delivery[], kind: 'streamed' | 'prefetched'): void => {
-      this.#shares.set(each, (this.#shares.get(each) ?? 0) + deliveries.length)
-      for (const delivery of deliveries) this.#given(each, delivery, kind)
-      const fresh = deliveries.filter(({ partition, offset }) => offset >= this.#passed[partition]!.nextOffset)
+      this.#roundDeliveryCounts.set(each, (this.#roundDeliveryCounts.get(each) ?? 0) + deliveries.length)
+      for (const delivery of deliveries) this.#onDelivered(each, delivery, kind)
+      const fresh = deliveries.filter(({ partition, offset }) => offset >= this.#overtaken[partition]!.nextOffset)
       this.#freshCount += fresh.length
     }
     return new Worker({
@@ -418,31 +420,31 @@ export class QueueSimulation implements TransactionsQueue {
       deliver: (deliveries) => deliver(deliveries, 'streamed'),
       deliverPrefetched: (deliveries) => deliver(deliveries, 'prefetched'),
       lost: (lost) => {
-        for (const delivery of lost) this.#takenBack(delivery)
-        // The worker of a removed job was not silent, and keeps its role.
-        if (each === this.#onlyWorker && this.#isRunning) this.#onlyWorker = null
+        for (const delivery of lost) this.#onDeliveryLost(delivery)
+        // An exclusive worker loses its role if its lock expired during a run, but not if its job was removed.
+        if (each === this.#activeExclusiveWorker && this.#isRunning) this.#activeExclusiveWorker = null
       },
     })
   }
 
-  #given(worker: SimWorker, delivery: Delivery, kind: 'single' | 'streamed' | 'prefetched'): void {
+  #onDelivered(worker: SimWorker, delivery: Delivery, kind: 'single' | 'streamed' | 'prefetched'): void {
     const job = this.#jobs.at(delivery)
-    this.#jobs.given(delivery, this.#nowMs)
+    this.#jobs.onDelivered(delivery, this.#nowMs)
     job.isPrefetched = kind === 'prefetched'
-    this.#transactions.checkGiven(job)
-    this.#controls.checkGiven(delivery, this.#nowMs)
-    this.#crashes.given(job, kind === 'single' ? null : worker.worker, this.#coordinator)
+    this.#transactions.checkDelivery(job)
+    this.#controls.checkDelivery(delivery, this.#nowMs)
+    this.#crashes.onDelivered(job, kind === 'single' ? null : worker.worker, this.#coordinator)
     this.#held.push({ worker, delivery })
-    // A saved delivery may arrive after the role has passed on.
+    // A delivery that is saved before it is sent may arrive after another exclusive worker has become active.
     if (!worker.isExclusive || this.#savesDeliveries) return
-    this.#onlyWorker ??= worker
-    assert.equal(worker, this.#onlyWorker, 'two workers have jobs that want to be the only one')
+    this.#activeExclusiveWorker ??= worker
+    assert.equal(worker, this.#activeExclusiveWorker, 'two workers have jobs that want to be the only one')
   }
 
-  #checkShares(): void {
-    const most = Math.max(0, ...this.#shares.values())
+  #checkFairness(): void {
+    const most = Math.max(0, ...this.#roundDeliveryCounts.values())
     for (const each of this.#workers) {
-      if (each.isExclusive || each.worker.claim.count === 0 || this.#shares.has(each)) continue
+      if (each.isExclusive || each.worker.claim.count === 0 || this.#roundDeliveryCounts.has(each)) continue
       assert.ok(most < 2, `a worker gets ${most} jobs, and another one waits for its first`)
     }
   }
@@ -453,22 +455,22 @@ export class QueueSimulation implements TransactionsQueue {
     this.#freshCount = 0
     const held = this.#jobs.heldPartitions(this.#coordinator, this.#nowMs)
     for (const [partition, { nextOffset }] of this.#coordinator.ledgers.entries()) {
-      const passed = this.#passed[partition]!
+      const passed = this.#overtaken[partition]!
       const isWaiting = (this.#jobs.of(partition).at(-1)?.offset ?? -1) >= nextOffset
       const isPassed =
         isWaiting && !this.#coordinator.dispatch.awaitsRead && !held.has(partition) && nextOffset === passed.nextOffset
       passed.count = isPassed ? passed.count + count : 0
       passed.nextOffset = nextOffset
-      assert.ok(passed.count <= PASSED_COUNT_MAX, `jobs of priority ${partition} wait for all others`)
+      assert.ok(passed.count <= OVERTAKEN_COUNT_MAX, `jobs of priority ${partition} wait for all others`)
     }
   }
 
   /** Does what the owner of the queue does after every event. */
-  #react(): void {
+  #runCoordinator(): void {
     const { dispatch } = this.#coordinator
     this.#readNew()
     if (this.#random.below(2) === 0) {
-      for (const place of this.#asked.splice(0)) {
+      for (const place of this.#pendingContentReads.splice(0)) {
         const { isDeleted, content } = this.#jobs.at(place)
         dispatch.addMissing(place, isDeleted ? null : content)
       }
@@ -478,48 +480,48 @@ export class QueueSimulation implements TransactionsQueue {
       dispatch.confirmOrder(this.#confirmation.ticket)
       this.#confirmation = null
     }
-    const isUnhindered = this.#run()
+    const mustServeWorkers = this.#runDispatch()
     const isRead = (job: SimJob): boolean => {
-      const isLoaded = this.#jobs.of(job.partition).indexOf(job) < this.#loaded[job.partition]!
-      return isLoaded && dispatch.openJob(job)?.timestampMs !== null && !this.#transactions.mayHave(job)
+      const isLoaded = this.#jobs.of(job.partition).indexOf(job) < this.#loadedCounts[job.partition]!
+      return isLoaded && dispatch.openJob(job)?.timestampMs !== null && !this.#transactions.mayHold(job)
     }
     this.#jobs.checkExpiry(this.#coordinator, this.#nowMs, isRead)
-    this.#jobs.check(this.#coordinator, this.#nowMs, (job) => this.#transactions.mayHave(job))
-    // By key, jobs may wait for others of their partition.
+    this.#jobs.check(this.#coordinator, this.#nowMs, (job) => this.#transactions.mayHold(job))
+    // In a by-key queue, jobs may wait for other jobs of their partition, so priorities are not checked.
     if (this.#rules.hasPriorities && !this.#rules.isByKey && !this.#savesDeliveries) this.#checkPriorities()
-    if (this.#save === null && (dispatch.hasChanges || this.#answers.length > 0)) {
+    if (this.#save === null && (dispatch.hasChanges || this.#nextSaveCallbacks.length > 0)) {
       const changes = dispatch.takeChanges()
       const staged = dispatch.staged.takeUnsaved(TOPIC_ID, this.#nowMs)
-      this.#note(this.#shard.queues.save('g', changes, this.#nowMs, staged))
-      this.#save = { records: this.#unsaved.splice(0), answers: this.#answers.splice(0) }
+      this.#collectRecords(this.#shard.queues.save('g', changes, this.#nowMs, staged))
+      this.#save = { records: this.#unsaved.splice(0), callbacks: this.#nextSaveCallbacks.splice(0) }
       this.#jobs.beginSave()
     }
-    const isAllRead = this.#loaded.every((count, partition) => count === this.#jobs.of(partition).length)
-    if (isUnhindered && isAllRead && this.#asked.length === 0 && !dispatch.awaitsRead) {
-      this.#jobs.checkNothingReady(this.#coordinator, this.#awaited(), this.#nowMs)
+    const isAllRead = this.#loadedCounts.every((count, partition) => count === this.#jobs.of(partition).length)
+    if (mustServeWorkers && isAllRead && this.#pendingContentReads.length === 0 && !dispatch.awaitsRead) {
+      this.#jobs.checkNothingReady(this.#coordinator, this.#awaitedPartitions(), this.#nowMs)
     }
   }
 
   /** @returns whether a lack of jobs is the only valid reason for a worker to wait. */
-  #run(): boolean {
+  #runDispatch(): boolean {
     const coordinator = this.#coordinator
-    this.#jobs.lapse(coordinator, this.#nowMs)
-    this.#shares.clear()
+    this.#jobs.releaseExpiredLocks(coordinator, this.#nowMs)
+    this.#roundDeliveryCounts.clear()
     const hasUnwanted = this.#jobs.hasUnwanted(coordinator, this.#nowMs)
     const hadSuspects = this.#crashes.check(coordinator)
     this.#isRunning = true
     const { dead, missing, confirmation } = coordinator.dispatch.run(this.#nowMs)
     this.#isRunning = false
     const hasSuspects = this.#crashes.check(coordinator) || hadSuspects
-    if (!hasUnwanted && !hasSuspects && !this.#savesDeliveries) this.#checkShares()
+    if (!hasUnwanted && !hasSuspects && !this.#savesDeliveries) this.#checkFairness()
     for (const each of dead) {
       const job = this.#jobs.at(each.delivery)
-      job.isDying = true
+      job.isDeadLetterRequested = true
       assert.ok(!each.reason.includes('job expired') || job.expiryMs <= this.#nowMs, `job ${nameOf(job)} expires early`)
       this.#crashes.checkDead(job, each)
     }
-    this.#dying.push(...dead)
-    this.#asked.push(...missing)
+    this.#pendingDeadLetters.push(...dead)
+    this.#pendingContentReads.push(...missing)
     if (confirmation !== null) {
       const counts = coordinator.ledgers.map((_, partition) => this.#jobs.of(partition).length)
       this.#confirmation = { ticket: confirmation, counts }
@@ -532,34 +534,35 @@ export class QueueSimulation implements TransactionsQueue {
     for (const partition of ledgers.keys()) {
       if (this.#rules.isByKey && this.#random.below(3) > 0) continue
       const jobs = this.#jobs.of(partition)
-      const fresh = jobs.slice(this.#loaded[partition])
+      const fresh = jobs.slice(this.#loadedCounts[partition])
       if (fresh.some(({ isDeleted }) => isDeleted)) dispatch.dropDeleted(partition, this.#logStarts[partition]!)
-      dispatch.addFresh(partition, fresh)
-      this.#loaded[partition] = jobs.length
+      dispatch.addNewJobs(partition, fresh)
+      this.#loadedCounts[partition] = jobs.length
     }
   }
 
-  /** Partitions for whose jobs a worker waits. */
-  #awaited(): ReadonlySet<number> {
-    // With saved deliveries the simulation does not know which of them has the role.
+  /** The partitions from which at least one worker is waiting for jobs. */
+  #awaitedPartitions(): ReadonlySet<number> {
+    // If deliveries are saved before they are sent, the simulation does not know which exclusive worker is active.
     const exclusive = this.#workers.filter(({ isExclusive }) => isExclusive && !this.#savesDeliveries)
     const others = this.#workers.filter(({ isExclusive }) => !isExclusive)
     const waits = ({ worker }: SimWorker): boolean => worker.claim.count > 0
-    const limited = [...this.#limited].filter(([{ worker, count }]) => count > 0 && !worker.options.isExclusive)
+    const limited = [...this.#partitionClaims].filter(([{ worker, count }]) => count > 0 && !worker.options.isExclusive)
     // A worker that waits for a partition may also be exclusive.
-    const isFree = this.#onlyWorker === null && limited.length === this.#limited.size
-    const isOnlyOne = this.#onlyWorker === null ? isFree && exclusive.some(waits) : waits(this.#onlyWorker)
-    const isAny = others.some(waits) || isOnlyOne
-    return new Set(isAny ? this.#coordinator.ledgers.keys() : limited.map(([, partition]) => partition))
+    const isFree = this.#activeExclusiveWorker === null && limited.length === this.#partitionClaims.size
+    const isExclusiveWaiting =
+      this.#activeExclusiveWorker === null ? isFree && exclusive.some(waits) : waits(this.#activeExclusiveWorker)
+    const isAnyPartitionAwaited = others.some(waits) || isExclusiveWaiting
+    return new Set(isAnyPartitionAwaited ? this.#coordinator.ledgers.keys() : limited.map(([, partition]) => partition))
   }
 
   #endSave(): void {
     if (this.#save === null) return
     this.#apply(this.#save.records)
-    for (const answer of this.#save.answers) answer()
+    for (const answer of this.#save.callbacks) answer()
     this.#save = null
     this.#jobs.endSave()
-    this.#coordinator.dispatch.saved()
+    this.#coordinator.dispatch.onSaved()
   }
 
   #apply(records: readonly GroupRecord[]): void {
@@ -574,14 +577,14 @@ export class QueueSimulation implements TransactionsQueue {
   }
 
   #firstOpenOffsets(): readonly number[] {
-    const [starts = []] = this.#log.queueStarts(TOPIC_ID, PARTITIONS)
+    const [starts = []] = this.#log.firstOpenOffsets(TOPIC_ID, PARTITIONS)
     return Array.from({ length: PARTITIONS }, (_, partition) => starts[partition] ?? 0)
   }
 
   #writeDeadLetter(): void {
-    for (const dead of this.#dying.splice(0)) {
+    for (const dead of this.#pendingDeadLetters.splice(0)) {
       const job = this.#jobs.at(dead.delivery)
-      job.hasLetter = true
+      job.hasDeadLetter = true
       // The coordinator may fail before it learns the result.
       if (!this.#isHealing && this.#random.below(4) === 0) {
         this.#failOver()

@@ -13,7 +13,7 @@ const RATE_LIMIT = { max: 4, periodMs: 300 }
 export class SimControls {
   current: GroupControls = NO_CONTROLS
   /** The times of the deliveries under the current limit and coordinator. */
-  #timesMs: number[] = []
+  #deliveryTimesMs: number[] = []
 
   change(random: Random): void {
     const keyPattern = ['a', 'b', 'c'][random.below(6)]
@@ -22,12 +22,12 @@ export class SimControls {
       rateLimit: random.below(2) === 0 ? RATE_LIMIT : null,
       bindings: keyPattern === undefined ? [] : [{ keyPattern, headers: [] }],
     }
-    if (this.current.rateLimit === null) this.#timesMs = []
+    if (this.current.rateLimit === null) this.#deliveryTimesMs = []
   }
 
   /** The next coordinator starts its delivery count at zero. */
   failOver(): void {
-    this.#timesMs = []
+    this.#deliveryTimesMs = []
   }
 
   accepts({ key, headers }: JobContent): boolean {
@@ -41,16 +41,16 @@ export class SimControls {
     return this.current.isPaused || this.#recentCount(nowMs) >= RATE_LIMIT.max
   }
 
-  checkGiven({ content }: Delivery, nowMs: number): void {
+  checkDelivery({ content }: Delivery, nowMs: number): void {
     invariant(!this.current.isPaused, 'a job is delivered while the group is paused')
     invariant(this.accepts(content), 'a job is delivered that is not for the group')
     if (this.current.rateLimit === null) return
-    this.#timesMs.push(nowMs)
+    this.#deliveryTimesMs.push(nowMs)
     invariant(this.#recentCount(nowMs) <= RATE_LIMIT.max, 'the rate limit is exceeded')
   }
 
   #recentCount(nowMs: number): number {
-    this.#timesMs = this.#timesMs.filter((atMs) => atMs > nowMs - RATE_LIMIT.periodMs)
-    return this.#timesMs.length
+    this.#deliveryTimesMs = this.#deliveryTimesMs.filter((atMs) => atMs > nowMs - RATE_LIMIT.periodMs)
+    return this.#deliveryTimesMs.length
   }
 }

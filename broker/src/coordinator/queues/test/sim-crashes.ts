@@ -1,5 +1,6 @@
 /**
- * The invariants for simulated workers that lose jobs:
+ * The invariants for simulated workers that lose jobs. A suspect is a job that may be what crashes its workers. It is
+ * delivered alone, which is called a trial.
  * - A job is not dead-lettered because it was lost together with others, unless it was a suspect.
  * - A job that was lost together with others twice in a row is a suspect.
  * - The group has at most one suspect in flight, and a streaming worker holds no other job with it.
@@ -11,14 +12,14 @@ import type { Worker } from '../waiting-workers.ts'
 import { type Coordinator, nameOf, type SimJob } from './sim-jobs.ts'
 
 export class SimCrashes {
-  /** Losses together with others since the job's last result, under the present coordinator. */
+  /** How often each job was lost together with others since its last result, under the current coordinator. */
   readonly #lossCounts = new Map<SimJob, number>()
   /** Jobs whose last delivery was not a trial and was lost together with others. */
   readonly #innocent = new Set<SimJob>()
   #trial: { readonly job: SimJob; readonly worker: Worker | null } | null = null
 
-  /** @param worker null for a single request. */
-  given(job: SimJob, worker: Worker | null, { ledgers }: Coordinator): void {
+  /** @param worker null if the job was taken with a one-time request instead of a stream. */
+  onDelivered(job: SimJob, worker: Worker | null, { ledgers }: Coordinator): void {
     const isSuspect = ledgers[job.partition]!.find(job.offset)!.crashCount >= SUSPECT_CRASH_COUNT
     invariant(isSuspect || (this.#lossCounts.get(job) ?? 0) < 2, () => `job ${nameOf(job)} is not isolated`)
     this.#innocent.delete(job)
@@ -26,13 +27,13 @@ export class SimCrashes {
     else if (this.#trial?.job === job) this.#trial = null
   }
 
-  lostTogether(job: SimJob): void {
+  onLostWithOthers(job: SimJob): void {
     if (this.#trial?.job === job) return
     this.#innocent.add(job)
     this.#lossCounts.set(job, (this.#lossCounts.get(job) ?? 0) + 1)
   }
 
-  reported(job: SimJob): void {
+  onResultReported(job: SimJob): void {
     this.#lossCounts.delete(job)
   }
 
@@ -48,7 +49,7 @@ export class SimCrashes {
   }
 
   /**
-   * After every event.
+   * Checks the invariants. Called after every event.
    * @returns whether there are suspects, for which workers may be held back.
    */
   check({ ledgers }: Coordinator): boolean {

@@ -14,13 +14,13 @@ export interface SimJob extends JobPosition {
   readonly content: JobContent
   /** When the job expires; Infinity = never. */
   readonly expiryMs: number
-  /** The delivery that holds it, as far as the current coordinator knows. */
+  /** The delivery that holds the job, as far as the current coordinator knows. */
   holder: Delivery | null
   readonly attemptsMax: number
   /** Whether its last delivery was prefetched. */
   isPrefetched: boolean
   /** Whether the current coordinator has requested its dead letter. */
-  isDying: boolean
+  isDeadLetterRequested: boolean
   /** The time at which it was first seen waiting after its expiry. */
   overdueSinceMs: number | null
   /** Whether the current coordinator knows that it is done, purged or dead-lettered. */
@@ -31,15 +31,16 @@ export interface SimJob extends JobPosition {
   isDeleted: boolean
   /** A purge was requested, possibly without a response: later jobs of its key may have begun. */
   isPurged: boolean
-  hasLetter: boolean
+  hasDeadLetter: boolean
   notBeforeMs: number
   /** Upper bound of the attempts that count. */
   deliveryCount: number
+  /** Whether the job was in flight at the last check. */
   wasTaken: boolean
   /** The number of the save that stores it as finished. */
-  endSavedWith: number
+  endSaveNumber: number
   /** The number of the save that stores the outcome of its last delivery. */
-  savedWith: number
+  outcomeSaveNumber: number
 }
 
 export interface JobRulesOfQueue {
@@ -62,9 +63,8 @@ export class SimJobs {
   readonly #all: SimJob[] = []
   /** Jobs that are not saved as finished. */
   #open: SimJob[] = []
-  /** The numbers of started and completed saves. */
-  #saveCount = 0
-  #savedCount = 0
+  #startedSaveCount = 0
+  #completedSaveCount = 0
 
   constructor(partitionCount: number, rules: JobRulesOfQueue) {
     this.#rules = rules
@@ -86,9 +86,9 @@ export class SimJobs {
     return job
   }
 
-  put(place: JobPosition, content: JobContent, expiryMs: number, attemptsMax: number): void {
+  put(position: JobPosition, content: JobContent, expiryMs: number, attemptsMax: number): void {
     const job: SimJob = {
-      ...place,
+      ...position,
       content,
       expiryMs,
       attemptsMax,
@@ -97,49 +97,55 @@ export class SimJobs {
       isEndStored: false,
       isDeleted: false,
       isPrefetched: false,
-      isDying: false,
+      isDeadLetterRequested: false,
       overdueSinceMs: null,
       isPurged: false,
-      hasLetter: false,
+      hasDeadLetter: false,
       notBeforeMs: 0,
       deliveryCount: 0,
       wasTaken: false,
-      savedWith: 0,
-      endSavedWith: 0,
+      outcomeSaveNumber: 0,
+      endSaveNumber: 0,
     }
-    this.#partitions[place.partition]!.push(job)
+    this.#partitions[position.partition]!.push(job)
     this.#all.push(job)
     this.#open.push(job)
   }
 
   beginSave(): void {
-    this.#saveCount++
+    this.#startedSaveCount++
   }
 
   /** Must be called when the requests that waited for the save receive their responses. */
   endSave(): void {
-    this.#savedCount = this.#saveCount
+    this.#completedSaveCount = this.#startedSaveCount
     this.#open = this.#open.filter(({ isEndStored }) => !isEndStored)
   }
 
-  /** Whether there are jobs that count as available until a worker would receive them. */
+  /**
+   * Whether some jobs count as available but are skipped when their turn comes, because they have expired, are not for
+   * the group, or were finished early.
+   */
   hasUnwanted({ ledgers }: Coordinator, nowMs: number): boolean {
     const hasEarly = ledgers.some((ledger) => ledger.finishedEarlyCount(0, Number.POSITIVE_INFINITY) > 0)
     return hasEarly || this.#open.some((job) => !job.hasEnded && this.#isUnwanted(job, nowMs))
   }
 
-  given(delivery: Delivery, nowMs: number): void {
+  onDelivered(delivery: Delivery, nowMs: number): void {
     const job = this.at(delivery)
     const name = nameOf(job)
     invariant(!job.isEndStored, () => `job ${name} has ended, and comes again`)
-    invariant(!job.hasLetter, () => `job ${name} is with the dead letters, and comes again`)
+    invariant(!job.hasDeadLetter, () => `job ${name} is with the dead letters, and comes again`)
     invariant(job.holder === null, () => `job ${name} is given to two workers`)
     invariant(job.notBeforeMs <= nowMs, () => `job ${name} comes before its time`)
     invariant(
       nowMs < job.expiryMs || this.#rules.savesDeliveries,
       () => `job ${name} comes when it is not worth doing any more`,
     )
-    invariant(job.savedWith <= this.#savedCount, () => `job ${name} comes before its last delivery is saved`)
+    invariant(
+      job.outcomeSaveNumber <= this.#completedSaveCount,
+      () => `job ${name} comes before its last delivery is saved`,
+    )
     invariant(delivery.countedAttempts <= job.attemptsMax, () => `job ${name} comes too often`)
     invariant(
       delivery.countedAttempts <= job.deliveryCount + 1,
@@ -148,7 +154,7 @@ export class SimJobs {
     job.deliveryCount = delivery.countedAttempts
     invariant(delivery.content === job.content, () => `job ${name} has the content of another one`)
     if (this.#rules.isByKey) {
-      for (const earlier of this.#sameKey(job)) {
+      for (const earlier of this.#earlierJobsWithSameKey(job)) {
         const isOver = earlier.isEndStored || earlier.isDeleted || earlier.isPurged || this.#isUnwanted(earlier, nowMs)
         invariant(isOver, () => `job ${name} comes before ${nameOf(earlier)} of the same key has ended`)
       }
@@ -160,7 +166,7 @@ export class SimJobs {
   }
 
   /** Must be called before the coordinator checks its deadlines and releases jobs with expired locks. */
-  lapse({ ledgers }: Coordinator, nowMs: number): void {
+  releaseExpiredLocks({ ledgers }: Coordinator, nowMs: number): void {
     for (const job of this.#open) {
       const found = ledgers[job.partition]!.find(job.offset)
       if (found === null || !found.isTaken || found.deadlineMs <= nowMs) this.lose(job)
@@ -179,7 +185,8 @@ export class SimJobs {
    */
   checkExpiry({ ledgers }: Coordinator, nowMs: number, isRead: (job: SimJob) => boolean): void {
     for (const job of this.#open) {
-      const isWaiting = !job.hasEnded && !job.isDying && !ledgers[job.partition]!.find(job.offset)?.isTaken
+      const isWaiting =
+        !job.hasEnded && !job.isDeadLetterRequested && !ledgers[job.partition]!.find(job.offset)?.isTaken
       const isOverdue = isWaiting && job.expiryMs <= nowMs && this.#rules.accepts(job.content) && isRead(job)
       job.overdueSinceMs = isOverdue ? (job.overdueSinceMs ?? nowMs) : null
       const overdueMs = nowMs - (job.overdueSinceMs ?? nowMs)
@@ -188,8 +195,8 @@ export class SimJobs {
   }
 
   /**
-   * After every event.
-   * @param isStaged whether a transaction may keep the job from others.
+   * Checks the invariants. Called after every event.
+   * @param isStaged whether a transaction may be withholding the job from other workers.
    */
   check({ dispatch, ledgers }: Coordinator, nowMs: number, isStaged: (job: SimJob) => boolean): void {
     dispatch.checkInvariants()
@@ -203,22 +210,22 @@ export class SimJobs {
         job.hasEnded = true
       }
       if (isGone && job.isDeleted) job.hasEnded = true
-      if (isGone && job.endSavedWith === 0) job.endSavedWith = this.#saveCount + 1
+      if (isGone && job.endSaveNumber === 0) job.endSaveNumber = this.#startedSaveCount + 1
       invariant(
         isGone === job.hasEnded,
         () => `job ${nameOf(job)} is ${isGone ? 'lost' : 'there, though it has ended'}`,
       )
       // It may have been released and then rejected within one run; new jobs wait for that save.
       const isRejected = job.wasTaken && this.#isUnwanted(job, nowMs) && (open === null || isCondemned(open))
-      if (isRejected) job.savedWith = this.#saveCount + 1
+      if (isRejected) job.outcomeSaveNumber = this.#startedSaveCount + 1
       if (open === null) continue
       const isInFlight = open.isTaken || open.storedDelivery !== null
       const isReleased = job.wasTaken && !isInFlight && open.deadlineMs !== Number.POSITIVE_INFINITY
-      if (isReleased) job.savedWith = this.#saveCount + 1
+      if (isReleased) job.outcomeSaveNumber = this.#startedSaveCount + 1
       job.wasTaken = isInFlight
       if (open.deadlineMs === Number.POSITIVE_INFINITY || (open.isTaken && isStaged(job))) continue
-      const isSoon = !open.isTaken || (open.deadlineMs > nowMs && open.deadlineMs <= nowMs + this.#rules.lockMs)
-      invariant(isSoon, () => `job ${nameOf(job)} stays with a silent worker for longer than its lock`)
+      const isLockBounded = !open.isTaken || (open.deadlineMs > nowMs && open.deadlineMs <= nowMs + this.#rules.lockMs)
+      invariant(isLockBounded, () => `job ${nameOf(job)} stays with a silent worker for longer than its lock`)
       invariant(
         open.deadlineMs <= nowMs || nextMs <= open.deadlineMs,
         () => `no timer is set for when job ${nameOf(job)} is due`,
@@ -228,17 +235,20 @@ export class SimJobs {
 
   /** Partitions whose new jobs wait for a save, either behind redeliveries or behind other jobs with the same key. */
   heldPartitions({ ledgers }: Coordinator, nowMs: number): ReadonlySet<number> {
-    const unsaved = this.#open.filter(({ partition, offset, savedWith, endSavedWith }) => {
+    const unsaved = this.#open.filter(({ partition, offset, outcomeSaveNumber, endSaveNumber }) => {
       const open = ledgers[partition]!.find(offset)
       const isDue = open === null || open.isTaken || open.deadlineMs <= nowMs
-      return (isDue && savedWith > this.#savedCount) || (this.#rules.isByKey && endSavedWith > this.#savedCount)
+      return (
+        (isDue && outcomeSaveNumber > this.#completedSaveCount) ||
+        (this.#rules.isByKey && endSaveNumber > this.#completedSaveCount)
+      )
     })
     return new Set(
       this.#rules.isByKey && unsaved.length > 0 ? ledgers.keys() : unsaved.map(({ partition }) => partition),
     )
   }
 
-  /** Applies while a worker waits for jobs of these partitions. */
+  /** Checks that no job is deliverable in the partitions for which a worker is waiting. */
   checkNothingReady(coordinator: Coordinator, awaited: ReadonlySet<number>, nowMs: number): void {
     const { ledgers } = coordinator
     const held = this.heldPartitions(coordinator, nowMs)
@@ -246,7 +256,7 @@ export class SimJobs {
       if (job.hasEnded || !awaited.has(job.partition) || held.has(job.partition)) continue
       const open = ledgers[job.partition]!.find(job.offset)
       invariant(open !== null, () => `a worker waits, and job ${nameOf(job)} is new`)
-      const isReady = !open.isTaken && open.deadlineMs <= nowMs && job.savedWith <= this.#savedCount
+      const isReady = !open.isTaken && open.deadlineMs <= nowMs && job.outcomeSaveNumber <= this.#completedSaveCount
       invariant(!isReady, () => `a worker waits, and job ${nameOf(job)} is ready`)
     }
   }
@@ -257,19 +267,21 @@ export class SimJobs {
       const ledger = next.ledgers[job.partition]!
       const open = ledger.find(job.offset)
       const isGone = isFinished(ledger, job)
-      const isCounted = !this.#rules.savesDeliveries || isGone || countOf(open) >= (job.holder?.countedAttempts ?? 0)
+      const isCounted =
+        !this.#rules.savesDeliveries || isGone || countedAttemptsOf(open) >= (job.holder?.countedAttempts ?? 0)
       invariant(isCounted, () => `a worker held job ${nameOf(job)}, and the log does not count that attempt`)
       invariant(isGone || !job.isEndStored, () => `job ${nameOf(job)} had ended, and the log does not know it`)
       invariant(!isGone || job.hasEnded, () => `job ${nameOf(job)} had not ended, and is lost`)
       const before = former.ledgers[job.partition]!.find(job.offset)
-      const deliveryCount = countOf(open)
-      const isKept = isGone || deliveryCount >= countOf(before) - 1
+      const deliveryCount = countedAttemptsOf(open)
+      const isKept = isGone || deliveryCount >= countedAttemptsOf(before) - 1
       invariant(
         isKept,
-        () => `job ${nameOf(job)} had ${countOf(before)} deliveries, and the log knows of ${deliveryCount}`,
+        () => `job ${nameOf(job)} had ${countedAttemptsOf(before)} deliveries, and the log knows of ${deliveryCount}`,
       )
-      const isLater = isGone && !job.isDeleted && !job.isPurged && job.deliveryCount > 0 && this.#rules.isByKey
-      for (const earlier of isLater ? this.#sameKey(job) : []) {
+      const mustFollowEarlierJobs =
+        isGone && !job.isDeleted && !job.isPurged && job.deliveryCount > 0 && this.#rules.isByKey
+      for (const earlier of mustFollowEarlierJobs ? this.#earlierJobsWithSameKey(job) : []) {
         invariant(
           earlier.hasEnded ||
             earlier.isPurged ||
@@ -280,21 +292,27 @@ export class SimJobs {
         )
       }
       // The log may not have the last delay, and does not count a delivery in flight.
-      const notBeforeMs = !job.wasTaken && job.savedWith <= this.#savedCount ? job.notBeforeMs : 0
+      const notBeforeMs = !job.wasTaken && job.outcomeSaveNumber <= this.#completedSaveCount ? job.notBeforeMs : 0
       Object.assign(job, {
         hasEnded: isGone,
         holder: null,
-        savedWith: 0,
-        endSavedWith: 0,
+        outcomeSaveNumber: 0,
+        endSaveNumber: 0,
         wasTaken: Boolean(open?.storedDelivery),
       })
-      Object.assign(job, { isEndStored: isGone, notBeforeMs, deliveryCount, isDying: false, overdueSinceMs: null })
+      Object.assign(job, {
+        isEndStored: isGone,
+        notBeforeMs,
+        deliveryCount,
+        isDeadLetterRequested: false,
+        overdueSinceMs: null,
+      })
     }
     this.endSave()
   }
 
   /** The earlier jobs with the same key, which this job must wait for. */
-  *#sameKey(job: SimJob): Generator<SimJob> {
+  *#earlierJobsWithSameKey(job: SimJob): Generator<SimJob> {
     const { key } = job.content
     if (key === null) return
     for (const earlier of this.#all) {
@@ -312,7 +330,7 @@ function isFinished(ledger: JobLedger, { offset }: JobPosition): boolean {
   return ledger.find(offset) === null && (offset < ledger.nextOffset || ledger.isFinishedEarly(offset))
 }
 
-function countOf(job: Job | null): number {
+function countedAttemptsOf(job: Job | null): number {
   return job === null ? 0 : job.attempts - job.uncountedAttempts
 }
 

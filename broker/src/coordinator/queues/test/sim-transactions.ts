@@ -19,7 +19,7 @@ interface SimTransaction extends TransactionId {
   readonly jobs: Map<SimJob, boolean>
   outcome: Outcome | null
   /** Whether its worker will never end it. */
-  readonly isLeft: boolean
+  readonly isAbandonedByWorker: boolean
 }
 
 export interface TransactionsQueue {
@@ -32,7 +32,7 @@ export interface TransactionsQueue {
 }
 
 const PARTICIPANT = group('g')
-const FRESH_COUNT = 20
+const FRESH_ID_COUNT = 20
 
 export class SimTransactions {
   readonly #random: Random
@@ -40,7 +40,7 @@ export class SimTransactions {
   readonly #coordinator = new TestCoordinator()
   #all: SimTransaction[] = []
   /** The next transactions of producers that have none open. */
-  readonly #free: TransactionId[] = []
+  readonly #nextTransactionIds: TransactionId[] = []
   /** Markers in flight to the queue. */
   #markers: Marker[] = []
 
@@ -51,11 +51,13 @@ export class SimTransactions {
 
   /** Picks a transaction for a worker to stage a job in. It may already be aborted. */
   pick(): SimTransaction {
-    const possible = this.#all.filter(({ outcome, isLeft }) => outcome !== 'commit' && !isLeft)
+    const possible = this.#all.filter(
+      ({ outcome, isAbandonedByWorker }) => outcome !== 'commit' && !isAbandonedByWorker,
+    )
     if (possible.length > 0 && this.#random.below(3) > 0) return possible[this.#random.below(possible.length)]!
-    if (this.#coordinator.shard.freshIdCount < FRESH_COUNT) this.#coordinator.addFreshIds(FRESH_COUNT)
-    const id = this.#free.pop() ?? this.#coordinator.init()
-    const transaction = { ...id, jobs: new Map(), outcome: null, isLeft: this.#random.below(8) === 0 }
+    if (this.#coordinator.shard.freshIdCount < FRESH_ID_COUNT) this.#coordinator.addFreshIds(FRESH_ID_COUNT)
+    const id = this.#nextTransactionIds.pop() ?? this.#coordinator.init()
+    const transaction = { ...id, jobs: new Map(), outcome: null, isAbandonedByWorker: this.#random.below(8) === 0 }
     this.#all.push(transaction)
     return transaction
   }
@@ -64,7 +66,7 @@ export class SimTransactions {
    * Records that the queue accepted the job.
    * @returns a callback to call when that is saved.
    */
-  staged({ jobs }: SimTransaction, job: SimJob): () => void {
+  recordStaged({ jobs }: SimTransaction, job: SimJob): () => void {
     jobs.set(job, jobs.get(job) ?? false)
     return () => jobs.set(job, true)
   }
@@ -72,28 +74,29 @@ export class SimTransactions {
   /** @param staged the transactions that the queue could query. */
   step(staged: readonly StagedListing[], nowMs: number, isHealing: boolean): void {
     this.#coordinator.nowMs = nowMs
-    const isNow = (chance: number): boolean => isHealing || this.#random.below(chance) === 0
+    const happensNow = (oneIn: number): boolean => isHealing || this.#random.below(oneIn) === 0
     if (!isHealing && this.#random.below(100) === 0) {
       this.#coordinator.failOver()
       this.#markers.push(...this.#coordinator.markers)
     }
-    for (const each of this.#all) if (each.outcome === null && !each.isLeft && isNow(12)) this.#decide(each)
-    for (const each of staged) if (isNow(each.isAbandoned ? 3 : 20)) this.#ask(each)
+    for (const each of this.#all)
+      if (each.outcome === null && !each.isAbandonedByWorker && happensNow(12)) this.#decide(each)
+    for (const each of staged) if (happensNow(each.isAbandoned ? 3 : 20)) this.#queryCoordinator(each)
     const markers = this.#markers
     this.#markers = []
     for (const marker of markers) {
-      if (isNow(4)) this.#deliver(marker)
+      if (happensNow(4)) this.#deliver(marker)
       // The marker may be duplicated.
       if (!isHealing && this.#random.below(3) > 0) this.#markers.push(marker)
     }
   }
 
-  /** Whether the queue may keep the job from others for a transaction. */
-  mayHave(job: SimJob): boolean {
+  /** Whether the queue may be withholding the job from other workers because a transaction staged it. */
+  mayHold(job: SimJob): boolean {
     return this.#all.some(({ jobs }) => jobs.has(job))
   }
 
-  checkGiven(job: SimJob): void {
+  checkDelivery(job: SimJob): void {
     for (const { jobs, outcome, producerId, producerEpoch } of this.#all) {
       const isFree = outcome === 'abort' || jobs.get(job) !== true
       invariant(isFree, () => {
@@ -105,19 +108,19 @@ export class SimTransactions {
 
   #decide(transaction: SimTransaction): void {
     const { producerId, producerEpoch, jobs } = transaction
-    const isWhole = [...jobs.values()].every((isConfirmed) => isConfirmed)
-    const outcome = isWhole && this.#random.below(4) > 0 ? 'commit' : 'abort'
+    const areAllConfirmed = [...jobs.values()].every((isConfirmed) => isConfirmed)
+    const outcome = areAllConfirmed && this.#random.below(4) > 0 ? 'commit' : 'abort'
     const result = this.#coordinator.tryEnd({ producerId, producerEpoch }, outcome, [PARTICIPANT])
-    // Its last transaction has not ended at the queue.
+    // Rejected because the producer's previous transaction has not ended at the queue yet.
     if (result instanceof StratalogError) return
-    const { error, next } = this.#coordinator.take(result)
+    const { error, next } = this.#coordinator.commitResult(result)
     this.#markers.push(...this.#coordinator.markers)
     transaction.outcome = error === null ? outcome : 'abort'
-    if (next !== null) this.#free.push(next)
+    if (next !== null) this.#nextTransactionIds.push(next)
   }
 
-  #ask({ producerId, producerEpoch, ageMs, isAbandoned }: StagedListing): void {
-    const verdict = this.#coordinator.ask({ producerId, producerEpoch }, PARTICIPANT, { ageMs, isAbandoned })
+  #queryCoordinator({ producerId, producerEpoch, ageMs, isAbandoned }: StagedListing): void {
+    const verdict = this.#coordinator.queryOutcome({ producerId, producerEpoch }, PARTICIPANT, { ageMs, isAbandoned })
     this.#markers.push(...this.#coordinator.markers)
     if (verdict.kind === 'open') return
     const transaction = this.#endedBy(verdict.marker)

@@ -31,7 +31,7 @@ export class TestCoordinator {
   readonly log: TransactionRecord[] = []
   nowMs = 1_700_000_000_000
   shard: TransactionShard
-  /** Markers of the last request, or of the last change of leaders. */
+  /** Markers of the last request, or of the last failover. */
   markers: readonly Marker[] = []
   #lastProducerId = 0
 
@@ -58,7 +58,7 @@ export class TestCoordinator {
     this.addFreshIds(100)
   }
 
-  take<Response>(result: Result<Response>): Response {
+  commitResult<Response>(result: Result<Response>): Response {
     if (result instanceof StratalogError) throw result
     for (const record of result.records) {
       const { key, value } = encodeTransactionRecord(record)
@@ -69,8 +69,10 @@ export class TestCoordinator {
     return result.response
   }
 
-  init(more: { readonly timeoutMs?: number; readonly principal?: string } = {}): TransactionId {
-    const [transaction] = this.take(this.shard.init({ principal: '', count: 1, timeoutMs: 0, ...more }, this.nowMs))
+  init(overrides: { readonly timeoutMs?: number; readonly principal?: string } = {}): TransactionId {
+    const [transaction] = this.commitResult(
+      this.shard.init({ principal: '', count: 1, timeoutMs: 0, ...overrides }, this.nowMs),
+    )
     return transaction!
   }
 
@@ -85,19 +87,19 @@ export class TestCoordinator {
 
   /** @returns the producer's next transaction id. */
   end(transaction: TransactionId, outcome: Outcome, ...participants: readonly Participant[]): TransactionId {
-    const { error, next } = this.take(this.tryEnd(transaction, outcome, participants))
+    const { error, next } = this.commitResult(this.tryEnd(transaction, outcome, participants))
     assert.equal(error, null)
     assert.ok(next !== null)
     return next
   }
 
-  ask(transaction: TransactionId, participant: Participant, more: Partial<OutcomeQuery> = {}): Verdict {
-    const question = { transaction, participant, ageMs: 5000, isAbandoned: false, ...more }
-    return this.take(this.shard.queryOutcome(question, this.nowMs))
+  queryOutcome(transaction: TransactionId, participant: Participant, overrides: Partial<OutcomeQuery> = {}): Verdict {
+    const query = { transaction, participant, ageMs: 5000, isAbandoned: false, ...overrides }
+    return this.commitResult(this.shard.queryOutcome(query, this.nowMs))
   }
 
   confirm(markers: readonly Marker[]): void {
-    for (const marker of markers) this.take<null>(this.shard.markerWritten(marker))
+    for (const marker of markers) this.commitResult<null>(this.shard.markerWritten(marker))
   }
 }
 
@@ -105,14 +107,14 @@ export function outcomeOf(verdict: Verdict): Outcome | 'open' {
   return verdict.kind === 'open' ? 'open' : verdict.marker.outcome
 }
 
-export function refused(result: Result<unknown>, code: ErrorName, text: RegExp = /./): void {
+export function assertRejected(result: Result<unknown>, code: ErrorName, text: RegExp = /./): void {
   assert.ok(result instanceof StratalogError, 'the request is not refused')
   assert.equal(result.code, code)
   assert.match(result.message, text)
 }
 
 /** Asserts the error in a response, whose records must be committed before it is sent. */
-export function answered(result: Result<EndResponse>, code: ErrorName): Change<EndResponse> {
+export function assertResponseError(result: Result<EndResponse>, code: ErrorName): Change<EndResponse> {
   assert.ok(!(result instanceof StratalogError), String(result))
   assert.equal(result.response.error?.code, code)
   return result

@@ -7,8 +7,8 @@ import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
 import type { EndRequest, EndResponse, InitRequest } from '../transaction-requests.ts'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
-import type { SimParticipant, WriteAnswer } from './sim-participant.ts'
-import { refusal, SimProcess } from './sim-process.ts'
+import type { SimParticipant, WriteResult } from './sim-participant.ts'
+import { assertRetriable, SimProcess } from './sim-process.ts'
 import { SimTransaction } from './sim-transaction.ts'
 
 export interface ClientWorld {
@@ -17,13 +17,13 @@ export interface ClientWorld {
   readonly participants: readonly SimParticipant[]
   /** Whether clients may be slow and die. */
   readonly isFaulty: boolean
-  /** Whether no new transactions begin. */
+  /** Whether the simulation is ending, so that clients begin no new transactions. */
   readonly isClosing: boolean
   /** The following requests may be lost, delayed or duplicated. */
-  init(request: InitRequest, answer: (response: readonly TransactionId[] | StratalogError) => void): void
-  write(participant: SimParticipant, transaction: SimTransaction, answer: (response: WriteAnswer) => void): void
-  end(ending: EndRequest, answer: (response: EndResponse | StratalogError) => void): void
-  began(transaction: SimTransaction): void
+  init(request: InitRequest, respond: (response: readonly TransactionId[] | StratalogError) => void): void
+  write(participant: SimParticipant, transaction: SimTransaction, respond: (response: WriteResult) => void): void
+  end(endRequest: EndRequest, respond: (response: EndResponse | StratalogError) => void): void
+  onTransactionBegun(transaction: SimTransaction): void
 }
 
 /** After this long without a response the outcome is unknown, because the coordinator may have removed the producer. */
@@ -32,7 +32,7 @@ const UNKNOWN_AFTER_MS = 10_000
 export class SimClient extends SimProcess {
   readonly #world: ClientWorld
   readonly #principal: string
-  #next: TransactionId | null = null
+  #nextTransactionId: TransactionId | null = null
 
   constructor(world: ClientWorld, principal: string) {
     super(world)
@@ -43,53 +43,53 @@ export class SimClient extends SimProcess {
   begin(): void {
     const { random, participants, isClosing, isFaulty } = this.#world
     if (this.isDead || isClosing) return
-    if (this.#next === null) {
+    if (this.#nextTransactionId === null) {
       this.#init()
       return
     }
-    const transaction = new SimTransaction(this.#next, this.timeoutMs)
+    const transaction = new SimTransaction(this.#nextTransactionId, this.timeoutMs)
     this.transaction = transaction
-    this.#world.began(transaction)
+    this.#world.onTransactionBegun(transaction)
     const shuffled = random.shuffled(participants)
     const chosen = shuffled.slice(0, random.between(0, participants.length))
-    const named = random.chance(0.1) ? shuffled.slice(0, chosen.length + 1) : chosen
-    const open = new Set(chosen)
+    const listed = random.chance(0.1) ? shuffled.slice(0, chosen.length + 1) : chosen
+    const unwritten = new Set(chosen)
     let isEnding = false
     const end = (outcome: Outcome): void => {
       if (isEnding) return
       isEnding = true
-      this.#end(transaction, named, outcome)
+      this.#end(transaction, listed, outcome)
     }
-    const think = (): void => {
+    const endAfterDelay = (): void => {
       const isSlow = isFaulty && random.chance(0.05)
       this.after(isSlow ? random.below(12_000) : random.below(20), () => end(random.chance(0.1) ? 'abort' : 'commit'))
     }
     // The application's callback throws, possibly while batches are in flight.
     if (random.chance(0.1)) this.after(random.below(30), () => end('abort'))
     for (const participant of chosen) {
-      this.repeat<WriteAnswer>(
+      this.retry<WriteResult>(
         () => !isEnding,
-        (answer) => this.#world.write(participant, transaction, answer),
-        (answer) => {
-          if (answer === 'busy') return false
-          if (answer === 'fenced') end('commit')
-          open.delete(participant)
-          if (open.size === 0) think()
+        (respond) => this.#world.write(participant, transaction, respond),
+        (respond) => {
+          if (respond === 'busy') return false
+          if (respond === 'fenced') end('commit')
+          unwritten.delete(participant)
+          if (unwritten.size === 0) endAfterDelay()
           return true
         },
       )
     }
-    if (chosen.length === 0) think()
+    if (chosen.length === 0) endAfterDelay()
   }
 
   #init(): void {
     const request = { principal: this.#principal, count: 1, timeoutMs: this.timeoutMs }
-    this.repeat<readonly TransactionId[] | StratalogError>(
+    this.retry<readonly TransactionId[] | StratalogError>(
       () => true,
-      (answer) => this.#world.init(request, answer),
+      (respond) => this.#world.init(request, respond),
       (response) => {
-        if (response instanceof StratalogError) return refusal(response)
-        this.#next = response[0]!
+        if (response instanceof StratalogError) return assertRetriable(response)
+        this.#nextTransactionId = response[0]!
         this.begin()
         return true
       },
@@ -98,32 +98,32 @@ export class SimClient extends SimProcess {
 
   #end(transaction: SimTransaction, participants: readonly SimParticipant[], outcome: Outcome): void {
     const { timeline } = this.#world
-    const askedMs = timeline.now
-    const ending: EndRequest = {
+    const requestedAtMs = timeline.now
+    const endRequest: EndRequest = {
       transaction: transaction.id,
       principal: this.#principal,
       outcome,
       participants: participants.map(({ participant }) => participant),
     }
     const finish = (next: TransactionId | null): true => {
-      this.#next = next
+      this.#nextTransactionId = next
       this.transaction = null
       this.after(this.#world.random.below(50), () => this.begin())
       return true
     }
-    this.repeat<EndResponse | StratalogError>(
+    this.retry<EndResponse | StratalogError>(
       () => true,
-      (answer) => this.#world.end(ending, answer),
+      (respond) => this.#world.end(endRequest, respond),
       (response) => {
         if (response instanceof StratalogError) {
-          if (response.code !== 'PRODUCER_FENCED') return refusal(response)
-          // A client that requests an abort may have been fenced by it.
-          transaction.answer('abort')
+          if (response.code !== 'PRODUCER_FENCED') return assertRetriable(response)
+          // The client may have been fenced by the abort that it requested.
+          transaction.recordClientOutcome('abort')
           return finish(null)
         }
         const { error, next } = response
-        const isKnown = error?.code !== 'UNKNOWN_PRODUCER_ID' || timeline.now - askedMs < UNKNOWN_AFTER_MS
-        if (isKnown) transaction.answer(error === null ? outcome : 'abort')
+        const isKnown = error?.code !== 'UNKNOWN_PRODUCER_ID' || timeline.now - requestedAtMs < UNKNOWN_AFTER_MS
+        if (isKnown) transaction.recordClientOutcome(error === null ? outcome : 'abort')
         return finish(next)
       },
     )

@@ -32,7 +32,7 @@ interface Parked {
 interface Leader {
   readonly shard: TransactionShard
   /** The clock skew of this broker. */
-  readonly aheadMs: number
+  readonly clockSkewMs: number
   readonly log: TransactionRecord[]
   committedEnd: number
   parked: Parked[]
@@ -41,7 +41,7 @@ interface Leader {
 
 const START_MS = 1_700_000_000_000
 const MARKER_RETRY_MS = 200
-/** After this many attempts, the participant must query the outcome. */
+/** The maximum number of attempts to send an abort marker. After that, the participant must query the outcome. */
 const ABORT_ATTEMPTS_MAX = 2
 const FRESH_IDS_MIN = 10
 
@@ -50,7 +50,7 @@ export class SimCoordinator {
   readonly #world: CoordinatorWorld
   readonly #committed = new Set<string>()
   #leader: Leader
-  #former: Leader | null = null
+  #deposedLeader: Leader | null = null
   #mirror: TransactionShard
   #lastProducerId = 0
 
@@ -58,7 +58,7 @@ export class SimCoordinator {
     this.#config = config
     this.#world = world
     this.#mirror = new TransactionShard(config)
-    this.#leader = this.#lead([])
+    this.#leader = this.#createLeader([])
   }
 
   get nowMs(): number {
@@ -69,7 +69,7 @@ export class SimCoordinator {
     return this.#leader.shard.list(this.#nowOf(this.#leader))
   }
 
-  /** Whether the log has the commit. */
+  /** Whether the committed log records the transaction as committed. */
   isCommitted({ producerId, producerEpoch }: TransactionId): boolean {
     return this.#committed.has(`${producerId}@${producerEpoch}`)
   }
@@ -82,8 +82,8 @@ export class SimCoordinator {
     request: (shard: TransactionShard, nowMs: number) => Result<Response>,
     answer: (response: Response | StratalogError) => void,
   ): void {
-    const isLate = this.#former !== null && this.#world.random.chance(0.3)
-    this.#run(isLate ? this.#former! : this.#leader, request, answer)
+    const goesToDeposedLeader = this.#deposedLeader !== null && this.#world.random.chance(0.3)
+    this.#run(goesToDeposedLeader ? this.#deposedLeader! : this.#leader, request, answer)
   }
 
   tick(): void {
@@ -100,32 +100,32 @@ export class SimCoordinator {
     const keptEnd = this.#world.random.between(former.committedEnd, former.log.length)
     const log = former.log.slice(0, keptEnd)
     former.isDeposed = true
-    this.#former = former
+    this.#deposedLeader = former
     this.#world.timeline.after(this.#world.random.below(3000), () => {
-      if (this.#former === former) this.#former = null
+      if (this.#deposedLeader === former) this.#deposedLeader = null
     })
-    for (const record of log.slice(former.committedEnd)) this.#note(record)
-    this.#leader = this.#lead(log)
+    for (const record of log.slice(former.committedEnd)) this.#onCommitted(record)
+    this.#leader = this.#createLeader(log)
   }
 
-  /** Throws when the state is malformed. */
+  /** Checks that the leader's state of all producers equals that of a follower. */
   checkAll(): void {
     assertSame(this.#leader.shard, this.#mirror, 'what a follower applied')
   }
 
-  #lead(log: TransactionRecord[]): Leader {
-    const shard = rebuilt(this.#config, log)
+  #createLeader(log: TransactionRecord[]): Leader {
+    const shard = rebuildShard(this.#config, log)
     const checkpoint = shard.producerIds().flatMap((producerId) => [...shard.recordsOf(producerId)])
-    assertSame(shard, rebuilt(this.#config, checkpoint), 'the checkpoint applied')
-    this.#mirror = rebuilt(this.#config, log)
-    const aheadMs = this.#world.random.pick([0, 0, -3_600_000, 3_600_000])
-    const leader: Leader = { shard, aheadMs, log, committedEnd: log.length, parked: [], isDeposed: false }
+    assertSame(shard, rebuildShard(this.#config, checkpoint), 'the checkpoint applied')
+    this.#mirror = rebuildShard(this.#config, log)
+    const clockSkewMs = this.#world.random.pick([0, 0, -3_600_000, 3_600_000])
+    const leader: Leader = { shard, clockSkewMs, log, committedEnd: log.length, parked: [], isDeposed: false }
     for (const marker of shard.becomeLeader(this.#nowOf(leader))) this.#send(leader, marker)
     return leader
   }
 
-  #nowOf({ aheadMs }: Leader): number {
-    return this.nowMs + aheadMs
+  #nowOf({ clockSkewMs }: Leader): number {
+    return this.nowMs + clockSkewMs
   }
 
   #run<Response>(
@@ -157,7 +157,7 @@ export class SimCoordinator {
   #append(leader: Leader, records: readonly TransactionRecord[]): void {
     if (records.length === 0) return
     for (const record of records) {
-      const decoded = throughBytes(record)
+      const decoded = roundTrip(record)
       leader.log.push(decoded)
       if (!leader.isDeposed) this.#mirror.apply(decoded)
     }
@@ -173,7 +173,7 @@ export class SimCoordinator {
 
   #commitUpTo(leader: Leader, end: number): void {
     if (leader.isDeposed) return
-    for (; leader.committedEnd < end; leader.committedEnd++) this.#note(leader.log[leader.committedEnd]!)
+    for (; leader.committedEnd < end; leader.committedEnd++) this.#onCommitted(leader.log[leader.committedEnd]!)
     const due = leader.parked.filter((parked) => parked.end <= leader.committedEnd)
     leader.parked = leader.parked.filter((parked) => parked.end > leader.committedEnd)
     for (const { release } of due) release()
@@ -185,7 +185,7 @@ export class SimCoordinator {
   }
 
   /** Called when a record is committed. */
-  #note({ producerId, value }: TransactionRecord): void {
+  #onCommitted({ producerId, value }: TransactionRecord): void {
     const committedEpoch = value?.committedEpoch ?? null
     if (committedEpoch !== null) this.#committed.add(`${producerId}@${committedEpoch}`)
   }
@@ -210,13 +210,13 @@ export class SimCoordinator {
 function ignore(): void {}
 
 /** A follower that has applied these records. */
-function rebuilt(config: TransactionConfig, records: readonly TransactionRecord[]): TransactionShard {
+function rebuildShard(config: TransactionConfig, records: readonly TransactionRecord[]): TransactionShard {
   const shard = new TransactionShard(config)
   for (const record of records) shard.apply(record)
   return shard
 }
 
-function throughBytes(record: TransactionRecord): TransactionRecord {
+function roundTrip(record: TransactionRecord): TransactionRecord {
   const { key, value } = encodeTransactionRecord(record)
   const decoded = decodeTransactionRecord(key, value)
   assert.equal(decoded.type, 'producer')

@@ -9,42 +9,42 @@ import { invariant, isStratalogError, type StratalogError } from '@stratalog/pro
 import type { AddParticipantsRequest, RegisteredEndRequest, RegisterRequest } from '../transaction-requests.ts'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
 import type { ClientWorld } from './sim-client.ts'
-import type { SimParticipant, WriteAnswer } from './sim-participant.ts'
-import { refusal, SimProcess } from './sim-process.ts'
+import type { SimParticipant, WriteResult } from './sim-participant.ts'
+import { assertRetriable, SimProcess } from './sim-process.ts'
 import type { SimTransaction } from './sim-transaction.ts'
 
-export interface OlderWrite extends Omit<AddParticipantsRequest, 'participants'> {
+export interface V1Write extends Omit<AddParticipantsRequest, 'participants'> {
   readonly timeoutMs: number
 }
 
-export interface OlderWorld extends Omit<ClientWorld, 'init' | 'write' | 'end' | 'began'> {
-  register(request: RegisterRequest, answer: (response: TransactionId | StratalogError) => void): void
-  /** For this and the next two requests, nothing arrives once the client has stopped waiting. */
-  joinOlder(
-    joining: AddParticipantsRequest,
+export interface V1World extends Omit<ClientWorld, 'init' | 'write' | 'end' | 'onTransactionBegun'> {
+  register(request: RegisterRequest, respond: (response: TransactionId | StratalogError) => void): void
+  /** This request and the next two are dropped, like their responses, once `isAwaited` returns false. */
+  joinV1(
+    joinRequest: AddParticipantsRequest,
     isAwaited: () => boolean,
-    answer: (response: StratalogError | null) => void,
+    respond: (response: StratalogError | null) => void,
   ): void
-  writeOlder(
+  writeV1(
     participant: SimParticipant,
-    write: OlderWrite,
+    write: V1Write,
     isAwaited: () => boolean,
-    answer: (response: SimTransaction | WriteAnswer) => void,
+    respond: (response: SimTransaction | WriteResult) => void,
   ): void
-  endOlder(
-    ending: RegisteredEndRequest,
+  endV1(
+    endRequest: RegisteredEndRequest,
     isAwaited: () => boolean,
-    answer: (response: StratalogError | null) => void,
+    respond: (response: StratalogError | null) => void,
   ): void
 }
 
 const RESTART_MS_MAX = 2000
 
 export class SimV1Client extends SimProcess {
-  readonly #world: OlderWorld
+  readonly #world: V1World
   readonly #transactionalId: string
 
-  constructor(world: OlderWorld, transactionalId: string) {
+  constructor(world: V1World, transactionalId: string) {
     super(world)
     this.#world = world
     this.#transactionalId = transactionalId
@@ -54,11 +54,11 @@ export class SimV1Client extends SimProcess {
     if (this.isDead || this.#world.isClosing) return
     const { transactionalId, timeoutMs } = { transactionalId: this.#transactionalId, timeoutMs: this.timeoutMs }
     this.#repeatInOrder<TransactionId | StratalogError>(
-      (_, answer) => this.#world.register({ transactionalId, principal: '', timeoutMs, known }, answer),
+      (_, respond) => this.#world.register({ transactionalId, principal: '', timeoutMs, known }, respond),
       (response) => {
         if (!isStratalogError(response)) this.#run(response)
         else if (response.code === 'PRODUCER_FENCED') this.#restart()
-        else return refusal(response)
+        else return assertRetriable(response)
         return true
       },
     )
@@ -78,9 +78,9 @@ export class SimV1Client extends SimProcess {
 
   #write(identity: TransactionId, participant: SimParticipant, next: () => void): void {
     const named = { transactionalId: this.#transactionalId, transaction: identity }
-    const joining = { ...named, participants: [participant.participant] }
+    const joinRequest = { ...named, participants: [participant.participant] }
     this.#repeatInOrder<StratalogError | null>(
-      (isAwaited, answer) => this.#world.joinOlder(joining, isAwaited, answer),
+      (isAwaited, respond) => this.#world.joinV1(joinRequest, isAwaited, respond),
       (response) => {
         if (response?.retriable === true) return false
         if (response === null) this.#writeJoined(identity, participant, next)
@@ -92,8 +92,8 @@ export class SimV1Client extends SimProcess {
 
   #writeJoined(identity: TransactionId, participant: SimParticipant, next: () => void): void {
     const write = { transactionalId: this.#transactionalId, transaction: identity, timeoutMs: this.timeoutMs }
-    this.#repeatInOrder<SimTransaction | WriteAnswer>(
-      (isAwaited, answer) => this.#world.writeOlder(participant, write, isAwaited, answer),
+    this.#repeatInOrder<SimTransaction | WriteResult>(
+      (isAwaited, respond) => this.#world.writeV1(participant, write, isAwaited, respond),
       (response) => {
         if (response === 'busy') return false
         if (typeof response === 'string') this.#giveUp(identity)
@@ -109,15 +109,15 @@ export class SimV1Client extends SimProcess {
   }
 
   #end(identity: TransactionId, outcome: Outcome): void {
-    const ending = { transactionalId: this.#transactionalId, transaction: identity, outcome }
+    const endRequest = { transactionalId: this.#transactionalId, transaction: identity, outcome }
     this.#repeatInOrder<StratalogError | null>(
-      (isAwaited, answer) => this.#world.endOlder(ending, isAwaited, answer),
+      (isAwaited, respond) => this.#world.endV1(endRequest, isAwaited, respond),
       (response) => {
         if (response?.retriable === true) return false
         const ended = this.transaction
         this.transaction = null
         if (response === null) {
-          ended?.answer(outcome)
+          ended?.recordClientOutcome(outcome)
           this.after(this.#world.random.below(50), () => this.#run(identity))
         } else this.#giveUp(identity)
         return true
@@ -125,7 +125,7 @@ export class SimV1Client extends SimProcess {
     )
   }
 
-  /** It was fenced, by another client or by its timeout. */
+  /** Registers again or restarts, after another client or the transaction timeout has fenced this client. */
   #giveUp(identity: TransactionId): void {
     this.transaction = null
     if (this.#world.random.chance(0.5)) this.begin(identity)
@@ -137,17 +137,17 @@ export class SimV1Client extends SimProcess {
   }
 
   #repeatInOrder<Response>(
-    send: (isAwaited: () => boolean, answer: (response: Response) => void) => void,
-    take: (response: Response) => boolean,
+    send: (isAwaited: () => boolean, respond: (response: Response) => void) => void,
+    handleResponse: (response: Response) => boolean,
   ): void {
     let attempts = 0
-    this.repeat<Response>(
+    this.retry<Response>(
       () => true,
-      (answer) => {
-        const own = ++attempts
-        send(() => own === attempts && !this.isDead, answer)
+      (respond) => {
+        const attemptNumber = ++attempts
+        send(() => attemptNumber === attempts && !this.isDead, respond)
       },
-      take,
+      handleResponse,
     )
   }
 }

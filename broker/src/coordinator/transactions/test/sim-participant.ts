@@ -12,10 +12,10 @@ export interface ParticipantWorld {
   /** Whether the log has the commit of the transaction. */
   isCommitted(transaction: TransactionId): boolean
   /** Queries the coordinator. The response may be lost. */
-  ask(question: OutcomeQuery, answer: (verdict: Verdict) => void): void
+  queryOutcome(query: OutcomeQuery, answer: (verdict: Verdict) => void): void
 }
 
-export type WriteAnswer =
+export type WriteResult =
   | 'written'
   /** An earlier transaction of the producer must end first. */
   | 'busy'
@@ -25,7 +25,7 @@ export type WriteAnswer =
 interface OpenTransaction {
   readonly producerEpoch: number
   readonly sinceMs: number
-  askAtMs: number
+  nextQueryAtMs: number
   readonly written: Set<SimTransaction>
 }
 
@@ -35,9 +35,9 @@ interface ProducerState {
   open: OpenTransaction | null
 }
 
-const ASK_AFTER_MS = 5000
-const ASK_EVERY_MS = 10_000
-const ANSWER_MS = 1000
+const FIRST_QUERY_AFTER_MS = 5000
+const QUERY_INTERVAL_MS = 10_000
+const QUERY_TIMEOUT_MS = 1000
 
 export class SimParticipant {
   readonly participant: Participant
@@ -51,7 +51,7 @@ export class SimParticipant {
     this.#world = world
   }
 
-  write(transaction: SimTransaction): WriteAnswer {
+  write(transaction: SimTransaction): WriteResult {
     const { producerId, producerEpoch } = transaction.id
     const state = this.#producers.get(producerId) ?? { producerEpoch, open: null }
     this.#producers.set(producerId, state)
@@ -61,7 +61,7 @@ export class SimParticipant {
       return 'busy'
     }
     const { nowMs } = this.#world
-    state.open ??= { producerEpoch, sinceMs: nowMs, askAtMs: nowMs + ASK_AFTER_MS, written: new Set() }
+    state.open ??= { producerEpoch, sinceMs: nowMs, nextQueryAtMs: nowMs + FIRST_QUERY_AFTER_MS, written: new Set() }
     state.producerEpoch = producerEpoch
     transaction.write(this.key)
     state.open.written.add(transaction)
@@ -86,18 +86,24 @@ export class SimParticipant {
   tick(): void {
     for (const [producerId, { open }] of this.#producers) {
       if (open === null) continue
-      const isDue = open.askAtMs <= this.#world.nowMs || this.#isAbandoned(open)
+      const isDue = open.nextQueryAtMs <= this.#world.nowMs || this.#isAbandoned(open)
       if (isDue) this.#ask(producerId, open)
     }
   }
 
-  /** @param healedMs the time at which faults stopped. */
+  /**
+   * Checks that no transaction stays open for more than `graceMs` beyond its timeout.
+   * @param healedMs the time at which faults stopped.
+   */
   checkOpen(healedMs: number, graceMs: number): void {
     for (const { open } of this.#producers.values()) {
       for (const { name, timeoutMs } of open?.written ?? []) {
         const ageMs = this.#world.nowMs - Math.max(healedMs, open!.sinceMs)
-        const isSoon = ageMs <= Math.max(timeoutMs, ASK_AFTER_MS) + graceMs
-        invariant(isSoon, () => `${name} has been open at ${this.key} for ${ageMs} ms; its timeout is ${timeoutMs}`)
+        const isWithinTimeout = ageMs <= Math.max(timeoutMs, FIRST_QUERY_AFTER_MS) + graceMs
+        invariant(
+          isWithinTimeout,
+          () => `${name} has been open at ${this.key} for ${ageMs} ms; its timeout is ${timeoutMs}`,
+        )
       }
     }
   }
@@ -105,15 +111,15 @@ export class SimParticipant {
   #ask(producerId: number, open: OpenTransaction): void {
     const { nowMs } = this.#world
     const transaction = { producerId, producerEpoch: open.producerEpoch }
-    const question = { transaction, participant: this.participant, ageMs: nowMs - open.sinceMs }
-    open.askAtMs = nowMs + ANSWER_MS
-    this.#world.ask({ ...question, isAbandoned: this.#isAbandoned(open) }, (verdict) => {
+    const query = { transaction, participant: this.participant, ageMs: nowMs - open.sinceMs }
+    open.nextQueryAtMs = nowMs + QUERY_TIMEOUT_MS
+    this.#world.queryOutcome({ ...query, isAbandoned: this.#isAbandoned(open) }, (verdict) => {
       if (verdict.kind === 'ended') this.end(verdict.marker)
-      else open.askAtMs = this.#world.nowMs + Math.min(verdict.timeLeftMs, ASK_EVERY_MS)
+      else open.nextQueryAtMs = this.#world.nowMs + Math.min(verdict.timeLeftMs, QUERY_INTERVAL_MS)
     })
   }
 
-  /** A group knows when a member is gone. */
+  /** Whether the transaction's client has died. Only a group can know that, because it tracks its members. */
   #isAbandoned({ written }: OpenTransaction): boolean {
     return this.participant.kind === 'group' && [...written].some(({ isOrphaned }) => isOrphaned)
   }

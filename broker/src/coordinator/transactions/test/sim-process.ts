@@ -22,23 +22,23 @@ export abstract class SimProcess {
 
   abstract begin(): void
 
-  die(): void {
+  crash(): void {
     this.isDead = true
     if (this.transaction !== null) this.transaction.isOrphaned = true
   }
 
-  /** Retries a request until `take` accepts a response or the request is no longer needed. */
-  protected repeat<Response>(
+  /** Retries a request until `handleResponse` returns true or the request is no longer needed. */
+  protected retry<Response>(
     isWanted: () => boolean,
     send: (answer: (response: Response) => void) => void,
-    take: (response: Response) => boolean,
+    handleResponse: (response: Response) => boolean,
   ): void {
     let isDone = false
     const isOver = (): boolean => isDone || this.isDead || !isWanted()
     const attempt = (): void => {
       if (isOver()) return
       send((response) => {
-        if (!isOver()) isDone = take(response)
+        if (!isOver()) isDone = handleResponse(response)
       })
       this.#timeline.after(RETRY_MS, attempt)
     }
@@ -52,8 +52,8 @@ export abstract class SimProcess {
   }
 }
 
-/** @returns false, so that the request is retried. */
-export function refusal({ code, retriable, message }: StratalogError): false {
+/** Asserts that the error is retriable, and returns false so that the request is retried. */
+export function assertRetriable({ code, retriable, message }: StratalogError): false {
   invariant(retriable, () => `a client is refused with ${code}: ${message}`)
   return false
 }

@@ -6,19 +6,19 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { EndResponse, RegisteredEndRequest, RegisterRequest } from '../transaction-requests.ts'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
 import type { ClientWorld } from './sim-client.ts'
-import type { SimParticipant, WriteAnswer } from './sim-participant.ts'
-import { refusal, SimProcess } from './sim-process.ts'
+import type { SimParticipant, WriteResult } from './sim-participant.ts'
+import { assertRetriable, SimProcess } from './sim-process.ts'
 import { SimTransaction } from './sim-transaction.ts'
 
 export interface RegisteredWorld extends ClientWorld {
-  register(request: RegisterRequest, answer: (response: TransactionId | StratalogError) => void): void
+  register(request: RegisterRequest, respond: (response: TransactionId | StratalogError) => void): void
   joinAndWrite(
     participant: SimParticipant,
     transaction: SimTransaction,
     transactionalId: string,
-    answer: (response: WriteAnswer) => void,
+    respond: (response: WriteResult) => void,
   ): void
-  endRegistered(ending: RegisteredEndRequest, answer: (response: EndResponse | StratalogError) => void): void
+  endRegistered(endRequest: RegisteredEndRequest, respond: (response: EndResponse | StratalogError) => void): void
 }
 
 const RESTART_MS_MAX = 2000
@@ -33,7 +33,7 @@ export class SimRegisteredClient extends SimProcess {
     this.#transactionalId = transactionalId
   }
 
-  /** @param known its previous id and epoch; null = it is starting. */
+  /** @param known the client's previous producer id and epoch; null after a start or restart. */
   begin(known: TransactionId | null = null): void {
     const { isClosing } = this.#world
     if (this.isDead || isClosing) return
@@ -43,13 +43,13 @@ export class SimRegisteredClient extends SimProcess {
       timeoutMs: this.timeoutMs,
       known,
     }
-    this.repeat<TransactionId | StratalogError>(
+    this.retry<TransactionId | StratalogError>(
       () => true,
-      (answer) => this.#world.register(request, answer),
+      (respond) => this.#world.register(request, respond),
       (response) => {
         if (!isStratalogError(response)) this.#run(response)
         else if (response.code === 'PRODUCER_FENCED') this.#restart()
-        else return refusal(response)
+        else return assertRetriable(response)
         return true
       },
     )
@@ -60,29 +60,29 @@ export class SimRegisteredClient extends SimProcess {
     if (this.isDead || isClosing) return
     const transaction = new SimTransaction(id, this.timeoutMs)
     this.transaction = transaction
-    this.#world.began(transaction)
+    this.#world.onTransactionBegun(transaction)
     const chosen = random.shuffled(participants).slice(0, random.between(0, participants.length))
-    const open = new Set(chosen)
+    const unwritten = new Set(chosen)
     let isEnding = false
     const end = (outcome: Outcome): void => {
       if (isEnding) return
       isEnding = true
       this.#end(transaction, outcome)
     }
-    const think = (): void => {
+    const endAfterDelay = (): void => {
       const isSlow = isFaulty && random.chance(0.05)
       this.after(isSlow ? random.below(12_000) : random.below(20), () => end(random.chance(0.1) ? 'abort' : 'commit'))
     }
     if (random.chance(0.1)) this.after(random.below(30), () => end('abort'))
     for (const participant of chosen) {
-      this.repeat<WriteAnswer>(
+      this.retry<WriteResult>(
         () => !isEnding,
-        (answer) => this.#world.joinAndWrite(participant, transaction, this.#transactionalId, answer),
-        (answer) => {
-          if (answer === 'busy') return false
-          if (answer === 'fenced') end('abort')
-          open.delete(participant)
-          if (open.size === 0) think()
+        (respond) => this.#world.joinAndWrite(participant, transaction, this.#transactionalId, respond),
+        (respond) => {
+          if (respond === 'busy') return false
+          if (respond === 'fenced') end('abort')
+          unwritten.delete(participant)
+          if (unwritten.size === 0) endAfterDelay()
           return true
         },
       )
@@ -92,16 +92,16 @@ export class SimRegisteredClient extends SimProcess {
   }
 
   #end(transaction: SimTransaction, outcome: Outcome): void {
-    const ending = { transactionalId: this.#transactionalId, transaction: transaction.id, outcome }
-    this.repeat<EndResponse | StratalogError>(
+    const endRequest = { transactionalId: this.#transactionalId, transaction: transaction.id, outcome }
+    this.retry<EndResponse | StratalogError>(
       () => true,
-      (answer) => this.#world.endRegistered(ending, answer),
+      (respond) => this.#world.endRegistered(endRequest, respond),
       (response) => {
         const { error, next } = isStratalogError(response) ? { error: response, next: null } : response
         if (error?.retriable === true) return false
         this.transaction = null
-        if (error === null) transaction.answer(outcome)
-        if (error?.code === 'TRANSACTION_ABORTED') transaction.answer('abort')
+        if (error === null) transaction.recordClientOutcome(outcome)
+        if (error?.code === 'TRANSACTION_ABORTED') transaction.recordClientOutcome('abort')
         // Other errors leave the outcome unknown: a commit's response may be lost before another client takes over.
         if (error === null && next !== null) this.after(this.#world.random.below(50), () => this.#run(next))
         else if (error?.code === 'TRANSACTION_ABORTED' && this.#world.random.chance(0.5)) this.begin(transaction.id)

@@ -5,12 +5,12 @@ import type { Outcome, TransactionId } from '../transaction-types.ts'
 export class SimTransaction {
   readonly id: TransactionId
   readonly timeoutMs: number
-  /** Its client has died. */
+  /** Whether the transaction's client has crashed. */
   isOrphaned = false
-  /** By key of the participant. */
-  readonly #written = new Set<string>()
-  readonly #ended = new Map<string, Outcome>()
-  #answer: Outcome | null = null
+  /** The keys of the participants that accepted data. */
+  readonly #writtenParticipants = new Set<string>()
+  readonly #outcomesByParticipant = new Map<string, Outcome>()
+  #clientOutcome: Outcome | null = null
 
   constructor(id: TransactionId, timeoutMs: number) {
     this.id = id
@@ -23,40 +23,46 @@ export class SimTransaction {
 
   /** Records that a participant accepted data of the transaction. */
   write(participant: string): void {
-    invariant(!this.#ended.has(participant), () => `${participant} takes data of ${this.name} behind its marker`)
-    this.#written.add(participant)
+    invariant(
+      !this.#outcomesByParticipant.has(participant),
+      () => `${participant} takes data of ${this.name} behind its marker`,
+    )
+    this.#writtenParticipants.add(participant)
   }
 
-  /** @param isDecided whether the log has the commit. */
+  /**
+   * Records that a participant ended the transaction.
+   * @param isDecided whether the coordinator's log has the commit.
+   */
   end(participant: string, outcome: Outcome, isDecided: boolean): void {
     const where = (): string => `${this.name} is ended with ${outcome} at ${participant}`
     invariant(outcome === 'abort' || isDecided, () => `${where()}, which is not committed to the log`)
     invariant(
-      this.#answer === null || this.#answer === outcome,
-      () => `${where()}; the client received ${this.#answer}`,
+      this.#clientOutcome === null || this.#clientOutcome === outcome,
+      () => `${where()}; the client received ${this.#clientOutcome}`,
     )
-    for (const [other, theirs] of this.#ended)
-      invariant(theirs === outcome, () => `${where()}, with ${theirs} at ${other}`)
-    this.#ended.set(participant, outcome)
+    for (const [other, otherOutcome] of this.#outcomesByParticipant)
+      invariant(otherOutcome === outcome, () => `${where()}, with ${otherOutcome} at ${other}`)
+    this.#outcomesByParticipant.set(participant, outcome)
   }
 
-  /** The client learns the outcome. */
-  answer(outcome: Outcome): void {
-    const isSame = this.#answer === null || this.#answer === outcome
-    invariant(isSame, () => `the client of ${this.name} receives ${outcome} after ${this.#answer}`)
-    for (const [participant, theirs] of this.#ended) {
+  /** Records the outcome that the client received. */
+  recordClientOutcome(outcome: Outcome): void {
+    const isSame = this.#clientOutcome === null || this.#clientOutcome === outcome
+    invariant(isSame, () => `the client of ${this.name} receives ${outcome} after ${this.#clientOutcome}`)
+    for (const [participant, otherOutcome] of this.#outcomesByParticipant) {
       invariant(
-        theirs === outcome,
-        () => `the client of ${this.name} receives ${outcome}, with ${theirs} at ${participant}`,
+        otherOutcome === outcome,
+        () => `the client of ${this.name} receives ${outcome}, with ${otherOutcome} at ${participant}`,
       )
     }
-    this.#answer = outcome
+    this.#clientOutcome = outcome
   }
 
   /** Checks that the transaction has ended at every participant. */
   checkComplete(): void {
-    for (const participant of this.#written) {
-      invariant(this.#ended.has(participant), () => `${this.name} is still open at ${participant}`)
+    for (const participant of this.#writtenParticipants) {
+      invariant(this.#outcomesByParticipant.has(participant), () => `${this.name} is still open at ${participant}`)
     }
   }
 }

@@ -32,8 +32,8 @@ import type { Marker, Participant, TransactionId } from '../transaction-types.ts
 import { participantKey } from '../transaction-types.ts'
 import { SimClient } from './sim-client.ts'
 import { type CoordinatorWorld, SimCoordinator } from './sim-coordinator.ts'
-import { type OlderWorld, type OlderWrite, SimV1Client } from './sim-older-client.ts'
-import { type ParticipantWorld, SimParticipant, type WriteAnswer } from './sim-participant.ts'
+import { SimV1Client, type V1World, type V1Write } from './sim-older-client.ts'
+import { type ParticipantWorld, SimParticipant, type WriteResult } from './sim-participant.ts'
 import type { SimProcess } from './sim-process.ts'
 import { type RegisteredWorld, SimRegisteredClient } from './sim-registered-client.ts'
 import { SimTransaction } from './sim-transaction.ts'
@@ -48,7 +48,7 @@ const LATE_MS = 8000
 const GRACE_MS = 2000
 const TRANSACTIONAL_IDS = ['shared', 'own']
 /** The client factories, one entry per client. */
-const CLIENTS: readonly ((world: TransactionSimulation) => SimProcess)[] = [
+const CLIENT_FACTORIES: readonly ((world: TransactionSimulation) => SimProcess)[] = [
   ...Array.from({ length: 4 }, () => (world: TransactionSimulation) => {
     return new SimClient(world, `user-${world.random.below(3)}`)
   }),
@@ -71,7 +71,7 @@ const PARTICIPANTS: readonly Participant[] = [
   { kind: 'group', groupId: 'g' },
 ]
 
-export class TransactionSimulation implements RegisteredWorld, OlderWorld, CoordinatorWorld, ParticipantWorld {
+export class TransactionSimulation implements RegisteredWorld, V1World, CoordinatorWorld, ParticipantWorld {
   readonly timeline: Timeline = new Timeline()
   readonly random: Random
   readonly participants: readonly SimParticipant[]
@@ -79,7 +79,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
   readonly #coordinator: SimCoordinator
   /** By name. */
   readonly #transactions = new Map<string, SimTransaction>()
-  /** In the order of {@link CLIENTS}. */
+  /** In the order of {@link CLIENT_FACTORIES}. */
   #clients: SimProcess[] = []
   isFaulty = true
   isClosing = false
@@ -96,18 +96,18 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
    * @returns the number of transactions.
    */
   run(): number {
-    for (const place of CLIENTS.keys()) this.#startClient(place)
+    for (const clientIndex of CLIENT_FACTORIES.keys()) this.#startClient(clientIndex)
     this.#every(250, () => {
       this.#coordinator.tick()
       for (const participant of this.participants) participant.tick()
       this.#checkWaits()
     })
-    this.#every(300, () => this.isFaulty && this.#fault())
-    this.#until(FAULTY_MS)
+    this.#every(300, () => this.isFaulty && this.#injectFaults())
+    this.#runUntil(FAULTY_MS)
     this.isFaulty = false
-    this.#until(FAULTY_MS + HEALING_MS - CLOSING_MS)
+    this.#runUntil(FAULTY_MS + HEALING_MS - CLOSING_MS)
     this.isClosing = true
-    this.#until(FAULTY_MS + HEALING_MS)
+    this.#runUntil(FAULTY_MS + HEALING_MS)
     this.#checkHealed()
     return this.#transactions.size
   }
@@ -120,7 +120,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     return this.#coordinator.isCommitted(transaction)
   }
 
-  began(transaction: SimTransaction): void {
+  onTransactionBegun(transaction: SimTransaction): void {
     const { name } = transaction
     invariant(!this.#transactions.has(name), () => `${name} is given to two clients, or to one twice`)
     this.#transactions.set(name, transaction)
@@ -130,8 +130,8 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.init(request, nowMs), reply))
   }
 
-  end(ending: EndRequest, answer: (response: EndResponse | StratalogError) => void): void {
-    this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.end(ending, nowMs), reply))
+  end(endRequest: EndRequest, answer: (response: EndResponse | StratalogError) => void): void {
+    this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.end(endRequest, nowMs), reply))
   }
 
   register(request: RegisterRequest, answer: (response: TransactionId | StratalogError) => void): void {
@@ -143,9 +143,9 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     )
   }
 
-  endRegistered(ending: RegisteredEndRequest, answer: (response: EndResponse | StratalogError) => void): void {
+  endRegistered(endRequest: RegisteredEndRequest, answer: (response: EndResponse | StratalogError) => void): void {
     this.#exchange(answer, (reply) =>
-      this.#coordinator.handle((shard, nowMs) => shard.registered.end(ending, nowMs), reply),
+      this.#coordinator.handle((shard, nowMs) => shard.registered.end(endRequest, nowMs), reply),
     )
   }
 
@@ -153,47 +153,47 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     participant: SimParticipant,
     transaction: SimTransaction,
     transactionalId: string,
-    answer: (response: WriteAnswer) => void,
+    answer: (response: WriteResult) => void,
   ): void {
-    const joining = { transactionalId, transaction: transaction.id, participants: [participant.participant] }
+    const joinRequest = { transactionalId, transaction: transaction.id, participants: [participant.participant] }
     this.#exchange(answer, (reply) =>
       this.#exchange<StratalogError | null>(
-        (refusal) => {
-          if (refusal === null) reply(participant.write(transaction))
-          else reply(refusal.retriable ? 'busy' : 'fenced')
+        (error) => {
+          if (error === null) reply(participant.write(transaction))
+          else reply(error.retriable ? 'busy' : 'fenced')
         },
-        (joined) => this.#handle((shard, nowMs) => shard.registered.join(joining, nowMs), joined),
+        (joined) => this.#handle((shard, nowMs) => shard.registered.join(joinRequest, nowMs), joined),
       ),
     )
   }
 
-  joinOlder(
-    joining: AddParticipantsRequest,
+  joinV1(
+    joinRequest: AddParticipantsRequest,
     isAwaited: () => boolean,
     answer: (response: StratalogError | null) => void,
   ): void {
     this.#exchangeInOrder(isAwaited, answer, (reply) =>
-      this.#handle((shard, nowMs) => shard.v1Clients.join(joining, nowMs), reply),
+      this.#handle((shard, nowMs) => shard.v1Clients.join(joinRequest, nowMs), reply),
     )
   }
 
-  endOlder(
-    ending: RegisteredEndRequest,
+  endV1(
+    endRequest: RegisteredEndRequest,
     isAwaited: () => boolean,
     answer: (response: StratalogError | null) => void,
   ): void {
     this.#exchangeInOrder(isAwaited, answer, (reply) =>
-      this.#handle((shard, nowMs) => shard.v1Clients.end(ending, nowMs), reply),
+      this.#handle((shard, nowMs) => shard.v1Clients.end(endRequest, nowMs), reply),
     )
   }
 
-  writeOlder(
+  writeV1(
     participant: SimParticipant,
-    { transactionalId, transaction, timeoutMs }: OlderWrite,
+    { transactionalId, transaction, timeoutMs }: V1Write,
     isAwaited: () => boolean,
-    answer: (response: SimTransaction | WriteAnswer) => void,
+    answer: (response: SimTransaction | WriteResult) => void,
   ): void {
-    const translating = { transactionalId, transaction, participant: participant.participant, baseSequence: 0 }
+    const translateRequest = { transactionalId, transaction, participant: participant.participant, baseSequence: 0 }
     this.#exchangeInOrder(isAwaited, answer, (reply) =>
       this.#exchange<Translation | StratalogError>(
         (translation) => {
@@ -207,7 +207,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
         },
         (translated) =>
           this.#coordinator.handle<Translation | StratalogError>(
-            (shard, nowMs) => shard.v1Clients.translate(translating, nowMs),
+            (shard, nowMs) => shard.v1Clients.translate(translateRequest, nowMs),
             translated,
           ),
       ),
@@ -226,20 +226,20 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     const transaction = new SimTransaction(id, timeoutMs)
     const known = this.#transactions.get(transaction.name)
     if (known !== undefined) return known
-    this.began(transaction)
+    this.onTransactionBegun(transaction)
     return transaction
   }
 
-  write(participant: SimParticipant, transaction: SimTransaction, answer: (response: WriteAnswer) => void): void {
+  write(participant: SimParticipant, transaction: SimTransaction, answer: (response: WriteResult) => void): void {
     this.#exchange(answer, (reply) => reply(participant.write(transaction)))
   }
 
-  ask(question: OutcomeQuery, answer: (verdict: Verdict) => void): void {
+  queryOutcome(query: OutcomeQuery, answer: (verdict: Verdict) => void): void {
     this.#exchange<Verdict | StratalogError>(
       (verdict) => {
         if (!(verdict instanceof StratalogError)) answer(verdict)
       },
-      (reply) => this.#coordinator.handle((shard, nowMs) => shard.queryOutcome(question, nowMs), reply),
+      (reply) => this.#coordinator.handle((shard, nowMs) => shard.queryOutcome(query, nowMs), reply),
     )
   }
 
@@ -264,10 +264,10 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     request: (reply: (response: Response) => void) => void,
   ): void {
     const { random, timeline, isFaulty } = this
-    const wayMs = random.between(1, 10)
+    const latencyMs = random.between(1, 10)
     if (isFaulty && random.chance(0.1)) return
-    timeline.after(wayMs, () => {
-      if (isAwaited()) request((response) => timeline.after(wayMs, () => isAwaited() && answer(response)))
+    timeline.after(latencyMs, () => {
+      if (isAwaited()) request((response) => timeline.after(latencyMs, () => isAwaited() && answer(response)))
     })
   }
 
@@ -282,13 +282,13 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     if (random.chance(0.1)) timeline.after(random.below(LATE_MS), arrive)
   }
 
-  #fault(): void {
+  #injectFaults(): void {
     const { random } = this
     if (random.chance(0.2)) this.#coordinator.failOver()
     if (random.chance(0.1)) {
-      const place = random.below(CLIENTS.length)
-      this.#clients[place]!.die()
-      this.#startClient(place)
+      const clientIndex = random.below(CLIENT_FACTORIES.length)
+      this.#clients[clientIndex]!.crash()
+      this.#startClient(clientIndex)
     }
     if (random.chance(0.1)) this.#abortAny()
   }
@@ -303,9 +303,9 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     )
   }
 
-  #startClient(place: number): void {
-    const client = CLIENTS[place]!(this)
-    this.#clients[place] = client
+  #startClient(clientIndex: number): void {
+    const client = CLIENT_FACTORIES[clientIndex]!(this)
+    this.#clients[clientIndex] = client
     client.begin()
   }
 
@@ -315,8 +315,8 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     for (const participant of this.participants) participant.checkOpen(healedMs, GRACE_MS)
     for (const { transaction, state, ageMs } of this.#coordinator.list()) {
       const { producerId, producerEpoch } = transaction
-      const isSoon = state === 'open' || Math.min(ageMs, this.nowMs - healedMs) <= GRACE_MS
-      invariant(isSoon, () => `the commit of ${producerId}@${producerEpoch} is not confirmed for ${ageMs} ms`)
+      const isWithinGrace = state === 'open' || Math.min(ageMs, this.nowMs - healedMs) <= GRACE_MS
+      invariant(isWithinGrace, () => `the commit of ${producerId}@${producerEpoch} is not confirmed for ${ageMs} ms`)
     }
   }
 
@@ -334,7 +334,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     })
   }
 
-  #until(endMs: number): void {
+  #runUntil(endMs: number): void {
     while (this.timeline.now < endMs) this.timeline.step()
   }
 }

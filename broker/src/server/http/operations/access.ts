@@ -17,7 +17,7 @@ const ALL_ACLS: AclFilter = {
   permission: null,
 }
 /** One invalid change fails the whole request. */
-const ATOMIC = { isWhole: true } as const
+const ATOMIC = { isAllOrNothing: true } as const
 
 export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<AccessOperations>, SessionOperations> {
   const { access, security } = services
@@ -55,7 +55,7 @@ export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<Acce
       ),
     }),
     changeQuotas: async (call, { dryRun }, body) => {
-      await quotas.change(call, byEntity(body.quotas), (change) => change, { ...ATOMIC, validateOnly: dryRun })
+      await quotas.change(call, groupByEntity(body.quotas), (change) => change, { ...ATOMIC, validateOnly: dryRun })
       return null
     },
   }
@@ -78,7 +78,7 @@ function namesOf({ user, clientId, address }: QuotaEntity): Pick<Quota, 'user' |
   }
 }
 
-function byEntity(quotas: readonly Quota[]): QuotaChange[] {
+function groupByEntity(quotas: readonly Quota[]): QuotaChange[] {
   const changes = new Map<string, { entity: QuotaEntity; quotas: QuotaChange['quotas'][number][] }>()
   for (const quota of quotas) {
     const entity = namesOf(quota)

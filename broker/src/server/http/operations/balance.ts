@@ -6,9 +6,9 @@ export function balanceHandlers({ services }: HandlerOptions): Handlers<BalanceO
   const { balance } = services
   return {
     describeBalance: async (call, { withPlan }) => {
-      const { brokers, plan, ...rest } = await balance.describe(call, withPlan)
+      const { brokers, plan, ...otherFields } = await balance.describe(call, withPlan)
       const steps = (plan?.steps ?? []).map((step) => ({ ...step, from: [...step.from], to: [...step.to] }))
-      return { ...rest, brokers: [...brokers], plan: plan && { ...plan, steps } }
+      return { ...otherFields, brokers: [...brokers], plan: plan && { ...plan, steps } }
     },
     startBalancing: async (call) => {
       await balance.start(call)

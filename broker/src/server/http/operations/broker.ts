@@ -9,8 +9,8 @@ export function healthHandlers({
     isLive: () => ({ status: 'ok' }),
     // Only stale metadata is checked here, because a broker that is starting or stopping serves no requests at all.
     isReady: () => {
-      const { refusal } = services.login.staleGate
-      if (refusal !== null) throw refusal
+      const { stalenessError } = services.login.staleGate
+      if (stalenessError !== null) throw stalenessError
       return { status: 'ok' }
     },
   }

@@ -15,8 +15,11 @@ export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOper
       return { groups: list.groups.map(groupAsJson), errors: list.errors.map(apiErrorOf) }
     },
     describeGroup: async (call, { group }) => {
-      const [details, { groups: all }] = await Promise.all([groups.describe(call, group), groups.listProgress(call)])
-      const description = detailsAsJson(details, all.find(({ groupId }) => groupId === group)?.stalls ?? [])
+      const [details, { groups: allGroups }] = await Promise.all([
+        groups.describe(call, group),
+        groups.listProgress(call),
+      ])
+      const description = detailsAsJson(details, allGroups.find(({ groupId }) => groupId === group)?.stalls ?? [])
       const settings = await configs.visibleGroupSettings(call, group)
       return Object.keys(settings).length === 0 ? description : { ...description, settings }
     },
@@ -45,7 +48,7 @@ export function groupHandlers({ services }: HandlerOptions): Handlers<GroupsOper
 
 export function groupAsJson(progress: GroupProgress): Group {
   const { groupId, state, memberCount, topics, lagRecords, lagMs, stalls, emptySinceMs } = progress
-  const [longest] = stalls
+  const [longestStall] = stalls
   return {
     group: groupId,
     state,
@@ -54,7 +57,7 @@ export function groupAsJson(progress: GroupProgress): Group {
     queues: progress.isForQueues ? topics.map(({ topic }) => topic) : [],
     lagRecords,
     lagMs: roundedOrNull(lagMs),
-    stall: longest === undefined ? null : stallAsJson(longest),
+    stall: longestStall === undefined ? null : stallAsJson(longestStall),
     emptySinceAtMs: roundedOrNull(emptySinceMs),
   }
 }

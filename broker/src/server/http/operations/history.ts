@@ -32,7 +32,7 @@ export function historyHandlers({ services }: HandlerOptions): Handlers<Operatio
   }
 }
 
-/** Errors: INVALID_REQUEST. */
+/** Parses a comma-separated list of percent-encoded names. Errors: INVALID_REQUEST. */
 function namesOf(parameter: string, text: string): string[] {
   try {
     return text === '' ? [] : text.split(',').map(decodeURIComponent)

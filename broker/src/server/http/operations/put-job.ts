@@ -38,19 +38,19 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
     throw invalidField('priority', [`the queue '${queue}' has no priorities`, ...warnings.slice(-1)].join(': '))
   }
   const level = PRIORITIES[priority ?? 'normal']
-  const isNow = delayMs === 0 && everyMs === 0 && cron === ''
-  const reported = warnings.length > 0 && { warnings }
-  if (!isNow || id !== '') {
+  const isImmediate = delayMs === 0 && everyMs === 0 && cron === ''
+  const warningsField = warnings.length > 0 && { warnings }
+  if (!isImmediate || id !== '') {
     const times = { dueMs: queues.nowMs() + delayMs, delayMs, everyMs, cron, timeZone }
-    const delayed = { ...job, ...times, jobId: id || null, priority: level, unlessPut: isNow }
-    return { id: (await queues.delay(call, queue, [delayed])).ids[0]!, ...reported }
+    const delayed = { ...job, ...times, jobId: id || null, priority: level, unlessPut: isImmediate }
+    return { id: (await queues.delay(call, queue, [delayed])).ids[0]!, ...warningsField }
   }
   const { partition, priorityHeader } = jobPlacement(level, byKey && job.key !== null)
   if (priorityHeader !== null) job.headers.push({ key: JOB_HEADERS.priority, value: Buffer.from(priorityHeader) })
   const request = { topic: queue, partition: priorities ? partition : null, records: [job] }
   const [result] = await produce.appendRecords(call, { ...request, acks: 'all', timeoutMs: 0 })
   if (result!.error !== null) throw result!.error
-  return { id: `${result!.partition}@${result!.offset}`, ...reported }
+  return { id: `${result!.partition}@${result!.offset}`, ...warningsField }
 }
 
 export async function requestJob({ queues }: Services, call: HttpCall, parameters: RequestParameters): Promise<null> {
@@ -65,13 +65,13 @@ export async function requestJob({ queues }: Services, call: HttpCall, parameter
 async function readJob(
   call: HttpCall,
   { key, header = [] }: Pick<PutParameters, 'key' | 'header'>,
-  options: readonly RecordHeader[],
+  optionHeaders: readonly RecordHeader[],
 ): Promise<NewJob> {
   const userHeaders = header.map(headerOf)
   return {
     key: key === undefined ? null : Buffer.from(key),
     value: await whileAuthorized(call, call.readBody()),
-    headers: [...userHeaders, ...options, ...traceHeaders(call.request.headers, userHeaders)],
+    headers: [...userHeaders, ...optionHeaders, ...traceHeaders(call.request.headers, userHeaders)],
   }
 }
 

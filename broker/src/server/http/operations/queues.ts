@@ -23,7 +23,11 @@ interface JobPath {
 
 export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOperations> {
   const { queues } = services
-  const settle = async (call: HttpCall, { queue, job, group = '' }: JobPath, outcome: Outcome): Promise<null> => {
+  const submitOutcome = async (
+    call: HttpCall,
+    { queue, job, group = '' }: JobPath,
+    outcome: Outcome,
+  ): Promise<null> => {
     const [error = null] = await queues.settle(call, queue, group, [{ delivery: deliveryOf(job), outcome }])
     if (error !== null) throw error
     return null
@@ -59,25 +63,29 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
       await queues.purge(call, queue, group)
       return null
     },
-    endJob: (call, path) => settle(call, path, { kind: 'done' }),
+    endJob: (call, path) => submitOutcome(call, path, { kind: 'done' }),
     retryJob: (call, path, body) =>
-      settle(call, path, { kind: 'retry', delayMs: path.delayMs ?? null, ...errorOf(body) }),
+      submitOutcome(call, path, { kind: 'retry', delayMs: path.delayMs ?? null, ...errorFieldOf(body) }),
     failJob: (call, path, body) => {
-      const reported = errorOf(body)
-      return settle(call, path, { kind: 'fail', reason: path.reason || (reported.error?.message ?? ''), ...reported })
+      const errorField = errorFieldOf(body)
+      return submitOutcome(call, path, {
+        kind: 'fail',
+        reason: path.reason || (errorField.error?.message ?? ''),
+        ...errorField,
+      })
     },
     reportProgress: async (call, path) => {
-      return await settle(call, path, progressOutcome(await whileAuthorized(call, call.readText())))
+      return await submitOutcome(call, path, progressOutcome(await whileAuthorized(call, call.readText())))
     },
-    extendJob: (call, path) => settle(call, path, { kind: 'extend' }),
+    extendJob: (call, path) => submitOutcome(call, path, { kind: 'extend' }),
   }
 }
 
-function errorOf({ error }: JobFailure): { readonly error?: ReturnType<typeof jobErrorOf> } {
+function errorFieldOf({ error }: JobFailure): { readonly error?: ReturnType<typeof jobErrorOf> } {
   return error === undefined ? {} : { error: jobErrorOf(error) }
 }
 
-/** Errors: INVALID_REQUEST. */
+/** Parses the token of a taken job: `partition-offset-attempt-epoch`. Errors: INVALID_REQUEST. */
 function deliveryOf(job: string): JobResult['delivery'] {
   const [, partition, offset, attempt, epoch] = /^(\d{1,10})-(\d{1,16})-(\d{1,9})-(\d{1,10})$/.exec(job) ?? []
   if (epoch === undefined) {

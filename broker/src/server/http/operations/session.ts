@@ -14,7 +14,7 @@ const PERMISSIONS = {
 
 type SessionOperations = Pick<AccessOperations, 'describeSession' | 'logIn' | 'logOut'>
 
-export function sessionHandlers({ services, logins, settings }: HandlerOptions): Handlers<SessionOperations> {
+export function sessionHandlers({ services, authenticator, settings }: HandlerOptions): Handlers<SessionOperations> {
   const describe = (call: HttpCall): Session => {
     const { session } = call
     const isAllowed = (permission: keyof typeof PERMISSIONS): boolean =>
@@ -32,11 +32,11 @@ export function sessionHandlers({ services, logins, settings }: HandlerOptions):
   return {
     describeSession: describe,
     logIn: async (call, _, { user, password }) => {
-      await logins.logIn(call, user, password)
+      await authenticator.logIn(call, user, password)
       return describe(call)
     },
     logOut: async (call) => {
-      await logins.logOut(call)
+      await authenticator.logOut(call)
       return null
     },
   }

@@ -10,7 +10,7 @@ const SOURCES: Readonly<Record<SettingSource, BrokerSetting['source']>> = {
   'dynamic-default': 'all-brokers',
   broker: 'start',
   default: 'default',
-  // Does not occur for broker settings.
+  // The next two sources do not occur for broker settings.
   topic: 'default',
   group: 'default',
 }
@@ -19,7 +19,7 @@ export function settingsHandlers({ services }: HandlerOptions): Handlers<Setting
   const { configs } = services
   const describe = async (call: HttpCall, brokerId: number | null): Promise<BrokerSettingList> => {
     const table = allSettings()
-    const settings = await configs.ownBrokerSettings(call, brokerId)
+    const settings = await configs.nativeBrokerSettings(call, brokerId)
     return { settings: settings.map((setting) => settingOf(setting, table.get(setting.name)?.allowed ?? '')) }
   }
   const change = async (

@@ -20,7 +20,7 @@ export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<O
       return { partitions: (await partitionList.list(call, topic)).map(partitionOf) }
     },
     describePartition: async (call, { topic, partition }) => {
-      const found = await partitionList.one(call, topic, partition)
+      const found = await partitionList.inspect(call, topic, partition)
       const { flushedEndOffsets, leaders, segments, segmentCount, log } = found
       return {
         ...partitionOf(found),

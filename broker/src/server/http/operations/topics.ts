@@ -30,7 +30,7 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
       const page = await topicList.list(call, query)
       return { ...page, topics: page.topics.map(topicOf) }
     },
-    describeTopic: async (call, { topic }) => withPermissions(call, await topicList.one(call, topic)),
+    describeTopic: async (call, { topic }) => withPermissions(call, await topicList.describe(call, topic)),
     createTopic: async (call, { dryRun }, { name, partitionCount, replicationFactor, settings }) => {
       const created = await topics.create(call, {
         name,
@@ -40,24 +40,24 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
         validateOnly: dryRun,
         commandId: NO_COMMAND_ID,
       })
-      return withPermissions(call, await topicList.changed(call, created))
+      return withPermissions(call, await topicList.describeChanged(call, created))
     },
     addPartitions: async (call, { topic, dryRun }, { total }) => {
       const request = { name: topic, partitionCount: total, validateOnly: dryRun, commandId: NO_COMMAND_ID }
-      return withPermissions(call, await topicList.changed(call, await topics.addPartitions(call, request)))
+      return withPermissions(call, await topicList.describeChanged(call, await topics.addPartitions(call, request)))
     },
     listTopicGroups: async (call, { topic }) => {
-      await topicList.one(call, topic)
+      await topicList.describe(call, topic)
       const list = await groups.listProgress(call)
       const readers = list.groups.filter((group) => group.topics.some((each) => each.topic === topic))
       return { groups: readers.map(groupAsJson), errors: list.errors.map(apiErrorOf) }
     },
     deleteTopic: async (call, { topic: name, dryRun, topicId }) => {
       const request = { name, commandId: NO_COMMAND_ID, topicId: topicIdOf(topicId) }
-      // Always validate first and collect the response's size and rate data, which are gone after the deletion.
+      // Validate first, and collect the sizes and rates for the response, because they are gone after the deletion.
       const deleted = await topics.delete(call, { ...request, validateOnly: true })
       const partitions = await partitionList.list(call, name)
-      const readers = (await topicList.one(call, name)).groups
+      const readers = (await topicList.describe(call, name)).groups
       if (!dryRun) await topics.delete(call, { ...request, topicId: deleted.topicId, validateOnly: false })
       return {
         topicId: deleted.topicId.toString('hex'),

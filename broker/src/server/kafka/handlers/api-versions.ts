@@ -1,6 +1,6 @@
 /** ApiVersions: advertises the supported APIs and their versions. */
 import { ApiVersions, KAFKA_ERRORS } from '@stratalog/kafka'
-import { keyOf } from '../api-table.ts'
+import { apiVersionsEntry } from '../api-table.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 export interface BrokerIdentity {
@@ -8,7 +8,7 @@ export interface BrokerIdentity {
   readonly brokerId: number
 }
 
-const FIRST_WITH_SOFTWARE = 3
+const CLIENT_SOFTWARE_SINCE = 3
 /** The Kafka feature levels that the broker reports. They cannot be changed. */
 const FEATURE_LEVELS: readonly (readonly [string, number])[] = [
   // The consumer group protocol (KIP-848).
@@ -42,21 +42,23 @@ export function apiVersionsHandler(
 ): KafkaHandler {
   const versions = ApiVersions.request.versions
   const apiKeys = [
-    ...handlers.map((handler) => keyOf(handler.api.key, handler.versions)),
-    keyOf(ApiVersions.key, versions),
+    ...handlers.map((handler) => apiVersionsEntry(handler.api.key, handler.versions)),
+    apiVersionsEntry(ApiVersions.key, versions),
   ]
   apiKeys.sort((left, right) => left.apiKey - right.apiKey)
   return kafkaHandler(ApiVersions, versions, ({ apiVersion }, request) => {
     const { clientSoftwareName, clientSoftwareVersion } = request
-    const isNamed = SOFTWARE_PATTERN.test(clientSoftwareName) && SOFTWARE_PATTERN.test(clientSoftwareVersion)
+    const hasValidSoftwareFields =
+      SOFTWARE_PATTERN.test(clientSoftwareName) && SOFTWARE_PATTERN.test(clientSoftwareVersion)
     const hasOnlyOneTargetField = (request.clusterId === null) !== (request.nodeId === -1)
-    if ((apiVersion >= FIRST_WITH_SOFTWARE && !isNamed) || hasOnlyOneTargetField) {
+    if ((apiVersion >= CLIENT_SOFTWARE_SINCE && !hasValidSoftwareFields) || hasOnlyOneTargetField) {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
     }
     // The client followed an address that used to belong to another broker or cluster.
-    const isElsewhere = request.clusterId !== null && (request.clusterId !== clusterId || request.nodeId !== brokerId)
-    if (isElsewhere) return { errorCode: KAFKA_ERRORS.REBOOTSTRAP_REQUIRED }
-    if (apiVersion < FIRST_WITH_SOFTWARE || !hasTransactions()) return { apiKeys }
+    const expectsOtherBroker =
+      request.clusterId !== null && (request.clusterId !== clusterId || request.nodeId !== brokerId)
+    if (expectsOtherBroker) return { errorCode: KAFKA_ERRORS.REBOOTSTRAP_REQUIRED }
+    if (apiVersion < CLIENT_SOFTWARE_SINCE || !hasTransactions()) return { apiKeys }
     // Clients adopt features only if their epoch is higher than the one they know.
     return { apiKeys, ...FEATURES, finalizedFeaturesEpoch: 2 }
   })

@@ -46,7 +46,9 @@ export function configHandlers({ configs }: Services): readonly KafkaHandler[] {
   return [
     kafkaHandler(DescribeConfigs, [1, 4], (context, request) => describeConfigs(configs, context, request)),
     kafkaHandler(AlterConfigs, [0, 2], (context, request) => alterConfigs(configs, context, request)),
-    kafkaHandler(IncrementalAlterConfigs, [0, 1], (context, request) => changeConfigs(configs, context, request)),
+    kafkaHandler(IncrementalAlterConfigs, [0, 1], (context, request) =>
+      incrementalAlterConfigs(configs, context, request),
+    ),
     kafkaHandler(ListConfigResources, [0, 1], (context, request) =>
       orAuthorizationError(() => listResources(configs, context, request)),
     ),
@@ -102,7 +104,7 @@ async function alterConfigs(
     async (resource) => {
       const changes = resource.configs.map(({ name: key, value }) => ({ key, value, operation: 'set' as const }))
       const { resourceType, resourceName } = resource
-      if (resourceType === TOPIC) await configs.replace(context, resourceName, changes, validateOnly)
+      if (resourceType === TOPIC) await configs.replaceTopicSettings(context, resourceName, changes, validateOnly)
       else if (resourceType === GROUP) await configs.replaceGroupSettings(context, resourceName, changes, validateOnly)
       else await configs.replaceBrokerSettings(context, brokerIdOf(resource), changes, validateOnly)
       return { errorMessage: null, resourceType, resourceName }
@@ -112,7 +114,7 @@ async function alterConfigs(
   return { responses }
 }
 
-async function changeConfigs(
+async function incrementalAlterConfigs(
   configs: ConfigApi,
   context: KafkaContext,
   { resources, validateOnly }: IncrementalAlterConfigsRequest,

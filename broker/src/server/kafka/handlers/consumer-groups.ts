@@ -12,7 +12,7 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { checkHeartbeat, JOIN_EPOCH } from './group-heartbeat-checks.ts'
 
-/** Used to estimate the session timeout, which the response lacks: it spans at least this many heartbeat intervals. */
+/** A session timeout spans at least this many heartbeat intervals. Used because the heartbeat result has no timeout. */
 const HEARTBEATS_PER_SESSION = 3
 
 type GroupSubscription = NonNullable<GroupHeartbeat['subscription']>
@@ -35,10 +35,10 @@ function heartbeatHandler({ groups, access }: Services): KafkaHandler {
     // In version 0 the coordinator generates the member id.
     const memberId = request.memberId === '' && request.memberEpoch === JOIN_EPOCH ? randomUUID() : request.memberId
     try {
-      const invalid = checkHeartbeat(request, context.apiVersion)
-      if (invalid !== null) {
+      const validationError = checkHeartbeat(request, context.apiVersion)
+      if (validationError !== null) {
         access.assert(context, 'read', 'group', request.groupId)
-        throw invalid
+        throw validationError
       }
       const result = await groups.heartbeat(context, heartbeatOf(request, memberId, context.clientId))
       const { memberEpoch, heartbeatIntervalMs, assignment } = result
@@ -102,7 +102,7 @@ interface AssignedTopic {
 function assignmentOf(
   partitions: readonly TopicPartitions[] | undefined,
 ): { readonly topicPartitions: readonly AssignedTopic[] } | null {
-  return partitions === undefined ? null : { topicPartitions: partitions.map(withTextId) }
+  return partitions === undefined ? null : { topicPartitions: partitions.map(withHexTopicId) }
 }
 
 function describeHandler({ groups, access }: Services): KafkaHandler {
@@ -142,16 +142,16 @@ function describedMember(member: CoordinatedMember) {
     rackId: rack === '' ? null : rack,
     subscribedTopicNames: topics,
     subscribedTopicRegex: topicPattern === '' ? null : topicPattern,
-    assignment: { topicPartitions: assigned.map(withNames) },
-    targetAssignment: { topicPartitions: target.map(withNames) },
+    assignment: { topicPartitions: assigned.map(withTopicName) },
+    targetAssignment: { topicPartitions: target.map(withTopicName) },
     memberType: isClassic ? CLASSIC_MEMBER : CONSUMER_MEMBER,
   }
 }
 
-function withNames({ topic, topicId, partitions }: TopicPartitions) {
-  return { topicName: topic, ...withTextId({ topicId, partitions }) }
+function withTopicName({ topic, topicId, partitions }: TopicPartitions) {
+  return { topicName: topic, ...withHexTopicId({ topicId, partitions }) }
 }
 
-function withTextId({ topicId, partitions }: Pick<TopicPartitions, 'topicId' | 'partitions'>): AssignedTopic {
+function withHexTopicId({ topicId, partitions }: Pick<TopicPartitions, 'topicId' | 'partitions'>): AssignedTopic {
   return { topicId: Buffer.from(topicId).toString('hex'), partitions }
 }

@@ -8,7 +8,7 @@ import { revocationOf } from '../../../service/request-context.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { hasValidIsolation, isolationOf } from '../isolation.ts'
-import { NamedLeaders } from '../named-topic.ts'
+import { LeaderHints } from '../named-topic.ts'
 import { wantedPartitions } from '../wanted-partitions.ts'
 
 export type FetchServices = Pick<ClientServices, 'fetchSessions' | 'addresses' | 'errors'>
@@ -17,6 +17,7 @@ type PartitionResponse = Draft<FetchResponse['responses'][number]['partitions'][
 
 /** First version with the current leader fields. */
 const LEADERS_SINCE = 12
+/** First version with the leaders' endpoints. */
 const ENDPOINTS_SINCE = 16
 /**
  * The Fetch version that librdkafka 2.0 uses. That client stays with a follower after NOT_LEADER_OR_FOLLOWER unless the
@@ -70,7 +71,7 @@ async function fetch(
   })
   if (typeof fetched === 'string') return { errorCode: KAFKA_ERRORS[fetched] }
   context.onSent(fetched.release)
-  const leaders = new NamedLeaders(addresses, context)
+  const leaders = new LeaderHints(addresses, context)
   // If the session has expired, return neither records nor an error, because the client may re-authenticate on this
   // connection.
   const hasAuthenticationExpired = revocationOf(context) !== null
@@ -85,10 +86,10 @@ async function fetch(
         preferredReadReplica: errors.fallbackReplicaOf(wanted.topicKey, wanted.partition) ?? -1,
       }
     }
-    const shown = hasAuthenticationExpired ? { ...found, chunks: [], aborted: [] } : found
-    return batchesOf(wanted.partition, shown, isolation === 'committed')
+    const returnedBatches = hasAuthenticationExpired ? { ...found, chunks: [], aborted: [] } : found
+    return batchesOf(wanted.partition, returnedBatches, isolation === 'committed')
   }
-  const responses = byTopic(fetched.partitions).map((partitions) => {
+  const responses = groupByTopic(fetched.partitions).map((partitions) => {
     const { topicKey } = partitions[0]!.wanted
     return { ...(usesTopicIds ? { topicId: topicKey } : { topic: topicKey }), partitions: partitions.map(responseOf) }
   })
@@ -107,7 +108,7 @@ function failedRequest({ topics }: FetchRequest, errorCode: number): Draft<Fetch
 }
 
 /** Groups consecutive partitions of the same topic. */
-function byTopic(partitions: readonly FetchedPartition[]): FetchedPartition[][] {
+function groupByTopic(partitions: readonly FetchedPartition[]): FetchedPartition[][] {
   const groups: FetchedPartition[][] = []
   for (const partition of partitions) {
     const last = groups.at(-1)
@@ -142,7 +143,7 @@ function errorResponseOf(
   { topic, partition }: RequestedPartition,
   error: StratalogError,
   { apiVersion }: KafkaContext,
-  leaders: NamedLeaders,
+  leaders: LeaderHints,
 ): PartitionResponse {
   const isRecreated = error.code === 'UNKNOWN_TOPIC_ID' && topic.name !== null
   return {

@@ -9,7 +9,7 @@ const STATIC_LEAVE_EPOCH = -2
 /** From this version on members generate their own id. */
 const OWN_MEMBER_ID_VERSION = 1
 
-/** Errors: INVALID_REQUEST, UNSUPPORTED_ASSIGNOR. */
+/** Returns null for a valid request, and otherwise an INVALID_REQUEST or UNSUPPORTED_ASSIGNOR error. */
 export function checkHeartbeat(request: ConsumerGroupHeartbeatRequest, apiVersion: number): StratalogError | null {
   const { groupId, memberId, memberEpoch, instanceId, rackId, serverAssignor } = request
   const needsMemberId = apiVersion >= OWN_MEMBER_ID_VERSION || memberEpoch !== JOIN_EPOCH

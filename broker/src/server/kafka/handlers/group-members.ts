@@ -55,8 +55,8 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
         }
       } catch (error) {
         const protocolName = context.apiVersion >= NULL_PROTOCOL_VERSION ? null : ''
-        const givenId = isStratalogError(error, 'MEMBER_ID_REQUIRED') ? error.metadata['memberId'] : undefined
-        return { errorCode: waitErrorCode(context, error), protocolName, memberId: givenId ?? memberId }
+        const assignedMemberId = isStratalogError(error, 'MEMBER_ID_REQUIRED') ? error.metadata['memberId'] : undefined
+        return { errorCode: waitErrorCode(context, error), protocolName, memberId: assignedMemberId ?? memberId }
       }
     },
     WAITS,
@@ -104,13 +104,13 @@ function heartbeatHandler(groups: ClassicGroupApi): KafkaHandler {
 
 function leaveHandler(groups: ClassicGroupApi): KafkaHandler {
   return kafkaHandler(LeaveGroup, [0, 5], async (context, { groupId, memberId, members }) => {
-    const isSingle = context.apiVersion < BATCHED_LEAVE_VERSION
-    const leaves = isSingle
+    const isSingleMember = context.apiVersion < BATCHED_LEAVE_VERSION
+    const leaves = isSingleMember
       ? [{ memberId, instanceId: null }]
       : members.map((each) => ({ memberId: each.memberId, instanceId: instanceIdOf(each) }))
     try {
       const errors = await groups.leave(context, groupId, leaves)
-      if (isSingle) return { errorCode: codeOf(errors[0]) }
+      if (isSingleMember) return { errorCode: codeOf(errors[0]) }
       return {
         members: leaves.map((leave, i) => {
           return {

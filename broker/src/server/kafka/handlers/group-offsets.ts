@@ -54,17 +54,17 @@ type CommitRequest = Pick<OffsetCommitRequest, 'memberId' | 'groupInstanceId' | 
 /**
  * Handles OffsetCommit and TxnOffsetCommit.
  * @param commit returns one result per offset, in the same order.
- * @param knowsUnknownGroup whether the client expects GROUP_ID_NOT_FOUND; others get ILLEGAL_GENERATION.
+ * @param expectsGroupIdNotFound whether the client understands GROUP_ID_NOT_FOUND. If not, it gets ILLEGAL_GENERATION.
  * @returns the response to either request.
  */
 export async function commitOffsets(
   request: CommitRequest,
   commit: (identity: ClassicIdentity | null, offsets: readonly NamedOffset[]) => Promise<readonly OffsetResult[]>,
   errorCodeOf: (error: unknown) => number,
-  knowsUnknownGroup = false,
+  expectsGroupIdNotFound = false,
 ): Promise<Draft<OffsetCommitResponse>> {
   const codeOf = (error: unknown): number =>
-    isStratalogError(error, 'GROUP_ID_NOT_FOUND') && !knowsUnknownGroup
+    isStratalogError(error, 'GROUP_ID_NOT_FOUND') && !expectsGroupIdNotFound
       ? KAFKA_ERRORS.ILLEGAL_GENERATION
       : errorCodeOf(error)
   const offsets = request.topics.flatMap(({ name, topicId, partitions }) =>
@@ -82,12 +82,15 @@ export async function commitOffsets(
     (results) => results.map(({ error }) => (error === null ? 0 : codeOf(error))),
     (error: unknown) => offsets.map(() => codeOf(error)),
   )
-  const code = codes.values()
+  const codeIterator = codes.values()
   return {
     topics: request.topics.map(({ name, topicId, partitions }) => ({
       name,
       topicId,
-      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: code.next().value ?? 0 })),
+      partitions: partitions.map(({ partitionIndex }) => ({
+        partitionIndex,
+        errorCode: codeIterator.next().value ?? 0,
+      })),
     })),
   }
 }
@@ -182,7 +185,8 @@ function topicsOf(
 }
 
 /**
- * Per-partition errors. A missing topic just has no offset, which is an error only if the topic was requested by id.
+ * The errors that OffsetFetch reports per partition. A missing topic is an error only if it was requested by id;
+ * otherwise its partitions are reported without an offset.
  */
 const FETCH_ERRORS = ['UNKNOWN_TOPIC_ID', 'TOPIC_AUTHORIZATION_FAILED', 'UNSTABLE_OFFSET_COMMIT'] as const
 
@@ -217,17 +221,17 @@ function failedTopic({ name, topicId, partitionIndexes }: RequestedTopic, errorC
 
 function deleteHandler(groups: GroupApi): KafkaHandler {
   return kafkaHandler(OffsetDelete, [0, 0], async (context, { groupId, topics }) => {
-    const named = topics.map(({ name, partitions }) => {
+    const requestedTopics = topics.map(({ name, partitions }) => {
       return { ...topicOf(name, NO_UUID), partitions: partitions.map(({ partitionIndex }) => partitionIndex) }
     })
     try {
-      const results = await groups.deleteOffsets(context, groupId, named, true)
-      const codes = new Map(results.map(({ topic, partition, error }) => [`${topic}/${partition}`, error]))
+      const results = await groups.deleteOffsets(context, groupId, requestedTopics, true)
+      const errorsByPartition = new Map(results.map(({ topic, partition, error }) => [`${topic}/${partition}`, error]))
       return {
         topics: topics.map(({ name, partitions }) => ({
           name,
           partitions: partitions.map(({ partitionIndex }) => {
-            const error = codes.get(`${name}/${partitionIndex}`) ?? null
+            const error = errorsByPartition.get(`${name}/${partitionIndex}`) ?? null
             return { partitionIndex, errorCode: error === null ? 0 : coordinatorErrorCode(error) }
           }),
         })),

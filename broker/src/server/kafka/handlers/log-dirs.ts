@@ -15,11 +15,13 @@ type ErrorCodeOf = (path: string, topic: string, partition: number) => number
 
 export function logDirHandlers(replicas: ReplicaApi): readonly KafkaHandler[] {
   return [
-    kafkaHandler(AlterReplicaLogDirs, [1, 2], (context, request) => respond(request, errorCodes(replicas, context))),
+    kafkaHandler(AlterReplicaLogDirs, [1, 2], (context, request) =>
+      buildResponse(request, errorCodeResolver(replicas, context)),
+    ),
   ]
 }
 
-function errorCodes(replicas: ReplicaApi, context: KafkaContext): ErrorCodeOf {
+function errorCodeResolver(replicas: ReplicaApi, context: KafkaContext): ErrorCodeOf {
   try {
     const directory = replicas.directoryForMoves(context)
     const stored = new Set(directory.partitions.map(({ topic, partition }) => `${topic}/${partition}`))
@@ -34,7 +36,10 @@ function errorCodes(replicas: ReplicaApi, context: KafkaContext): ErrorCodeOf {
   }
 }
 
-function respond({ dirs }: AlterReplicaLogDirsRequest, errorCodeOf: ErrorCodeOf): Draft<AlterReplicaLogDirsResponse> {
+function buildResponse(
+  { dirs }: AlterReplicaLogDirsRequest,
+  errorCodeOf: ErrorCodeOf,
+): Draft<AlterReplicaLogDirsResponse> {
   const results = dirs.flatMap(({ path, topics }) =>
     topics.map(({ name, partitions }) => ({
       topicName: name,

@@ -58,9 +58,9 @@ async function metadata(
   const { topics: requested, includeTopicAuthorizedOperations, includeClusterAuthorizedOperations } = request
   const operationsOn = (name: string): number =>
     includeTopicAuthorizedOperations ? authorizedOperations(access, context, 'topic', name) : OPERATIONS_OMITTED
-  const isForAll = requested === null || (context.apiVersion === 0 && requested.length === 0)
-  const references = isForAll ? [] : distinct(requested.map((topic) => referenceOf(topic, context.apiVersion)))
-  const topics = isForAll
+  const isForAllTopics = requested === null || (context.apiVersion === 0 && requested.length === 0)
+  const references = isForAllTopics ? [] : distinct(requested.map((topic) => referenceOf(topic, context.apiVersion)))
+  const topics = isForAllTopics
     ? locator.all(context)
     : await locator.find(context, references, request.allowAutoTopicCreation)
   // Read the brokers after the topics, so that the list includes every leader.
@@ -225,19 +225,19 @@ function pageOf(
   cursor: Cursor | null,
   limit: number,
 ): Page {
-  const taken: PageTopic[] = []
-  let left = limit
+  const pageTopics: PageTopic[] = []
+  let remainingCount = limit
   for (const [index, topic] of topics.entries()) {
     const name = names[index]!
-    if (left === 0) return { topics: taken, next: { topicName: name, partitionIndex: 0 } }
+    if (remainingCount === 0) return { topics: pageTopics, next: { topicName: name, partitionIndex: 0 } }
     const first = name === cursor?.topicName ? Math.max(0, cursor.partitionIndex) : 0
-    const rest = isStratalogError(topic) ? [] : topic.partitions.slice(first)
-    const partitions = rest.slice(0, left)
-    taken.push({ name, topic, partitions })
-    if (partitions.length < rest.length) {
-      return { topics: taken, next: { topicName: name, partitionIndex: first + partitions.length } }
+    const remainingPartitions = isStratalogError(topic) ? [] : topic.partitions.slice(first)
+    const partitions = remainingPartitions.slice(0, remainingCount)
+    pageTopics.push({ name, topic, partitions })
+    if (partitions.length < remainingPartitions.length) {
+      return { topics: pageTopics, next: { topicName: name, partitionIndex: first + partitions.length } }
     }
-    left -= partitions.length
+    remainingCount -= partitions.length
   }
-  return { topics: taken, next: null }
+  return { topics: pageTopics, next: null }
 }

@@ -99,15 +99,18 @@ function positionOf(timestamp: number, apiVersion: number): Position | null {
 
 function offsetResponse(
   partitionIndex: number,
-  found: RecordOffset | StratalogError,
+  result: RecordOffset | StratalogError,
   apiVersion: number,
 ): Draft<ListOffsetsResponse['topics'][number]['partitions'][number]> {
-  if (!isStratalogError(found)) {
-    const { offset, timestampMs: timestamp, leaderEpoch } = found
+  if (!isStratalogError(result)) {
+    const { offset, timestampMs: timestamp, leaderEpoch } = result
     return { partitionIndex, offset, timestamp, ...(apiVersion >= 4 ? { leaderEpoch } : {}) }
   }
-  const isTooNew = found.code === 'OFFSET_NOT_AVAILABLE' && apiVersion < NOT_AVAILABLE_SINCE
-  return { partitionIndex, errorCode: isTooNew ? KAFKA_ERRORS.LEADER_NOT_AVAILABLE : kafkaErrorCode(found) }
+  const isCodeUnknownToClient = result.code === 'OFFSET_NOT_AVAILABLE' && apiVersion < NOT_AVAILABLE_SINCE
+  return {
+    partitionIndex,
+    errorCode: isCodeUnknownToClient ? KAFKA_ERRORS.LEADER_NOT_AVAILABLE : kafkaErrorCode(result),
+  }
 }
 
 async function epochEnds(
@@ -148,14 +151,14 @@ async function deleteRecords(
     const results = await mapItemResults(
       partitions,
       async ({ partitionIndex, offset }) => {
-        const named = { topic, partition: partitionIndex, topicId: ANY_TOPIC_ID }
-        await assertNotLedElsewhere(fetch, context, named)
+        const topicPartition = { topic, partition: partitionIndex, topicId: ANY_TOPIC_ID }
+        await assertNotLedElsewhere(fetch, context, topicPartition)
         // -1 means the end of the log, and lower offsets are invalid. Partition errors take precedence.
         if (offset < -1) {
-          await cluster.deleteRecords(context, { ...named, beforeOffset: 0, validateOnly: true })
+          await cluster.deleteRecords(context, { ...topicPartition, beforeOffset: 0, validateOnly: true })
           return { partitionIndex, lowWatermark: -1, errorCode: KAFKA_ERRORS.OFFSET_OUT_OF_RANGE }
         }
-        const deletion = { ...named, beforeOffset: offset }
+        const deletion = { ...topicPartition, beforeOffset: offset }
         const { logStartOffset } = await cluster.deleteRecords(context, { ...deletion, validateOnly: false })
         return { partitionIndex, lowWatermark: logStartOffset }
       },
@@ -166,9 +169,21 @@ async function deleteRecords(
   return { topics: await Promise.all(topics) }
 }
 
-/** Kafka clients find the leader themselves, so their request is not forwarded. Errors: NOT_LEADER_OR_FOLLOWER. */
-async function assertNotLedElsewhere(fetch: FetchApi, context: KafkaContext, named: NamedPartition): Promise<void> {
-  const query: RecordOffsetQuery = { ...named, leaderEpoch: -1, position: 'earliest', isolation: 'uncommitted' }
+/**
+ * Throws NOT_LEADER_OR_FOLLOWER if another broker leads the partition. The request is not forwarded, because Kafka
+ * clients find the leader themselves.
+ */
+async function assertNotLedElsewhere(
+  fetch: FetchApi,
+  context: KafkaContext,
+  topicPartition: NamedPartition,
+): Promise<void> {
+  const query: RecordOffsetQuery = {
+    ...topicPartition,
+    leaderEpoch: -1,
+    position: 'earliest',
+    isolation: 'uncommitted',
+  }
   const [start] = await fetch.recordOffsets(context, [query])
   if (isStratalogError(start, 'NOT_LEADER_OR_FOLLOWER')) throw start
 }

@@ -29,8 +29,8 @@ import {
 import type { TransactionalBatch } from '../../../service/transactions/batch-gate.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { ANY_TOPIC_ID, NamedLeaders, topicNamed } from '../named-topic.ts'
-import { type BatchRejection, ownedBatch, rejectionOf } from './produced-batch.ts'
+import { ANY_TOPIC_ID, LeaderHints, resolveTopicName } from '../named-topic.ts'
+import { type BatchRejection, copyIfBufferOversized, rejectionOf } from './produced-batch.ts'
 import { registerProducer } from './transactions.ts'
 
 export type ProduceServices = Pick<ClientServices, 'produce' | 'topicNames' | 'addresses' | 'transactions'>
@@ -39,10 +39,11 @@ type PartitionResponse = Draft<ProduceResponse['responses'][number]['partitionRe
 type Outcome = ProduceOutcome | BatchRejection
 
 /** From this version on Produce adds the partition to the transaction; earlier clients send a separate request. */
-const JOINING_SINCE = 12
+const IMPLICIT_ADD_PARTITION_SINCE = 12
 
+/** The error codes that a Produce response reports differently from other responses. */
 const TRANSLATED: Readonly<Partial<Record<StratalogError['code'], KafkaErrorName>>> = {
-  // Some clients treat a duplicate as success. Prevent that, because the offset of this old batch is no longer known.
+  // Some clients treat DUPLICATE_SEQUENCE_NUMBER as success, but the offset of such an old batch is no longer known.
   DUPLICATE_SEQUENCE_NUMBER: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
   // Transaction coordinator errors. Clients do not expect them from Produce, so most are mapped to a retriable code.
   CONCURRENT_TRANSACTIONS: 'NOT_ENOUGH_REPLICAS',
@@ -61,8 +62,8 @@ const ACKS: ReadonlyMap<number, Acks> = new Map([
 
 export function produceHandlers(services: ProduceServices): readonly KafkaHandler[] {
   return [
-    // Versions below 3 are advertised only for old clients that check the range. They have no schema and close the
-    // connection.
+    // Versions below 3 are advertised only for old clients that check the range. These versions have no schema here, so
+    // a request that uses one closes the connection.
     kafkaHandler(Produce, [0, 13], (context, request) => produce(services, context, request), { isPipelined: true }),
     kafkaHandler(InitProducerId, [0, 5], (context, request) => initProducerId(services, context, request)),
   ]
@@ -73,7 +74,7 @@ async function produce(
   context: KafkaContext,
   request: ProduceRequest,
 ): Promise<Draft<ProduceResponse> | null> {
-  const outcomes = await new AppendedRequest(services, context, request).done
+  const outcomes = await new RequestAppender(services, context, request).done
   if (request.acks !== 0) return responseTo(services, context, request, outcomes)
   // The client expects no response, so closing the connection is the only way to signal an error.
   for (const outcome of outcomes) {
@@ -83,7 +84,8 @@ async function produce(
   return null
 }
 
-class AppendedRequest {
+/** Appends the batches of one Produce request, and collects their outcomes. */
+class RequestAppender {
   /** The outcomes of all partitions, in the order of the request. */
   readonly done: Promise<readonly Outcome[]>
   readonly #version: number
@@ -97,12 +99,12 @@ class AppendedRequest {
   readonly #batchBytes: number
   readonly #outcomes: Outcome[] = []
   /** Partitions without an outcome, plus one while the request is being iterated. */
-  #openCount = 1
+  #pendingCount = 1
   #resolve: (outcomes: readonly Outcome[]) => void = () => {}
 
   constructor(services: ProduceServices, context: KafkaContext, request: ProduceRequest) {
     this.#version = context.apiVersion
-    this.#isTransactionV1 = context.apiVersion < JOINING_SINCE
+    this.#isTransactionV1 = context.apiVersion < IMPLICIT_ADD_PARTITION_SINCE
     this.#services = services
     this.#context = context
     this.#acks = acksOf(request)
@@ -114,11 +116,11 @@ class AppendedRequest {
     })
     let position = 0
     for (const topic of request.topicData) {
-      const name = topicNamed(services.topicNames, context, 'write', topic)
+      const name = resolveTopicName(services.topicNames, context, 'write', topic)
       for (const { index, records } of topic.partitionData) this.#append(position++, name, index, records, request)
     }
     context.throttle(this.#appender.throttleMs)
-    this.#settled()
+    this.#completeOne()
   }
 
   #append(
@@ -128,10 +130,10 @@ class AppendedRequest {
     records: Buffer | null,
     request: ProduceRequest,
   ): void {
-    this.#openCount++
+    this.#pendingCount++
     const done = (outcome: Outcome): void => {
       this.#outcomes[position] = outcome
-      this.#settled()
+      this.#completeOne()
     }
     if (this.#acks === undefined) done(invalidAcks(request))
     else if (isStratalogError(topic)) done({ kind: 'error', error: topic })
@@ -141,25 +143,29 @@ class AppendedRequest {
       const options = { acks: this.#acks, timeoutMs: this.#timeoutMs, awaitsElection: transactionalId === null }
       if (rejection !== null) done(rejection)
       else {
-        const batch = ownedBatch(records!, this.#batchBytes)
+        const batch = copyIfBufferOversized(records!, this.#batchBytes)
         const append = (): void =>
           this.#appender.append({ topic, partition, topicId: ANY_TOPIC_ID }, batch, options, done)
         if (transactionalId === null || !isTransactional(batch, 0)) append()
         else
-          this.#appendJoined({ transactionalId, topic, partition, batch, isOlder: this.#isTransactionV1 }, append, done)
+          this.#appendInTransaction(
+            { transactionalId, topic, partition, batch, isTransactionV1: this.#isTransactionV1 },
+            append,
+            done,
+          )
       }
     }
   }
 
-  #appendJoined(batch: TransactionalBatch, append: () => void, done: (outcome: Outcome) => void): void {
+  #appendInTransaction(batch: TransactionalBatch, append: () => void, done: (outcome: Outcome) => void): void {
     this.#services.transactions.batches.pass(this.#context, batch, (error) => {
       if (error === null) append()
       else done({ kind: 'error', error })
     })
   }
 
-  #settled(): void {
-    if (--this.#openCount === 0) this.#resolve(this.#outcomes)
+  #completeOne(): void {
+    if (--this.#pendingCount === 0) this.#resolve(this.#outcomes)
   }
 }
 
@@ -186,7 +192,7 @@ function responseTo(
   request: ProduceRequest,
   outcomes: readonly Outcome[],
 ): Draft<ProduceResponse> {
-  const leaders = context.apiVersion >= 10 ? new NamedLeaders(addresses, context) : null
+  const leaders = context.apiVersion >= 10 ? new LeaderHints(addresses, context) : null
   let position = 0
   // The limit applies to the whole response, so that its size does not grow with the number of partitions.
   let recordErrorsLeft = INVALID_RECORDS_MAX
@@ -205,7 +211,7 @@ function responseTo(
 function partitionResponseOf(
   index: number,
   outcome: Outcome,
-  leaders: NamedLeaders | null,
+  leaders: LeaderHints | null,
   recordErrorsMax: number,
 ): PartitionResponse {
   if (outcome.kind === 'ok') {

@@ -20,7 +20,8 @@ const ZSTD_SINCE = 7
 const BUFFER_FRACTION_MIN = 1 / 4
 
 /**
- * Returns null if the bytes are exactly one batch; its contents are validated later.
+ * Returns the reason to reject a partition's records, or null if they are exactly one acceptable batch. The batch's
+ * contents are validated later.
  * @param transactionalId the transactional id of the request.
  */
 export function rejectionOf(
@@ -51,7 +52,7 @@ export function rejectionOf(
  * the entire underlying buffer in memory.
  * @param requestBytes total size of the request's batches, which have the same lifetime.
  */
-export function ownedBatch(batch: Buffer, requestBytes: number): Buffer {
+export function copyIfBufferOversized(batch: Buffer, requestBytes: number): Buffer {
   if (requestBytes >= batch.buffer.byteLength * BUFFER_FRACTION_MIN) return batch
   const copy = Buffer.allocUnsafeSlow(batch.length)
   batch.copy(copy)

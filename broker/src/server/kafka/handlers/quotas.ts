@@ -34,9 +34,9 @@ async function describeQuotas(
   context: KafkaContext,
   request: DescribeClientQuotasRequest,
 ): Promise<Draft<DescribeClientQuotasResponse>> {
-  const unknown = request.components.find(({ entityType }) => entityType !== '' && !FIELDS.has(entityType))
-  if (unknown !== undefined) {
-    const errorMessage = `there are no quotas for ${JSON.stringify(unknown.entityType)}`
+  const unknownComponent = request.components.find(({ entityType }) => entityType !== '' && !FIELDS.has(entityType))
+  if (unknownComponent !== undefined) {
+    const errorMessage = `there are no quotas for ${JSON.stringify(unknownComponent.entityType)}`
     return { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, errorMessage, entries: null }
   }
   try {
@@ -110,12 +110,13 @@ function filterOf({ components, strict }: DescribeClientQuotasRequest): QuotaFil
   return { names, isStrict: strict }
 }
 
-function fieldOf(entityType: string, taken: object): keyof QuotaEntity {
+/** The entity field for a Kafka entity type. Errors: INVALID_REQUEST if the type is unknown or already in `seen`. */
+function fieldOf(entityType: string, seen: object): keyof QuotaEntity {
   const field = FIELDS.get(entityType)
   if (field === undefined) {
     const text = `entity_type is ${JSON.stringify(entityType)}; it must be ${[...FIELDS.keys()].join(', ')}`
     throw invalidField('entity_type', text)
   }
-  if (Object.hasOwn(taken, field)) throw invalidField('entity_type', `duplicate entity type ${entityType}`)
+  if (Object.hasOwn(seen, field)) throw invalidField('entity_type', `duplicate entity type ${entityType}`)
   return field
 }

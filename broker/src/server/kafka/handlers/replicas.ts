@@ -34,9 +34,9 @@ interface Services {
 const PREFERRED = 0
 const UNCLEAN = 1
 /** From this version on ElectLeaders has a top-level error. */
-const COMMON_ERROR_SINCE = 1
+const TOP_LEVEL_ERROR_SINCE = 1
 /** The only partition that DescribeQuorum supports. */
-const METADATA = { topic: '__cluster_metadata', partition: 0 }
+const METADATA_PARTITION = { topic: '__cluster_metadata', partition: 0 }
 
 export function replicaHandlers(services: Services): readonly KafkaHandler[] {
   const { replicas } = services
@@ -47,7 +47,7 @@ export function replicaHandlers(services: Services): readonly KafkaHandler[] {
     kafkaHandler(AlterPartitionReassignments, [0, 1], (context, request) => alterMoves(services, context, request)),
     kafkaHandler(ElectLeaders, [0, 2], async (context, request) => {
       const response = await orAuthorizationError(() => electLeaders(replicas, context, request))
-      return context.apiVersion >= COMMON_ERROR_SINCE ? response : { ...response, errorCode: KAFKA_ERRORS.NONE }
+      return context.apiVersion >= TOP_LEVEL_ERROR_SINCE ? response : { ...response, errorCode: KAFKA_ERRORS.NONE }
     }),
     kafkaHandler(DescribeLogDirs, [1, 5], (context, request) =>
       orAuthorizationError(() => describeLogDirs(replicas, context, request)),
@@ -72,12 +72,12 @@ function listMoves(
     errorMessage: null,
     topics: byTopic(moves, (name, partitions) => ({
       name,
-      partitions: partitions.map(({ partition, replicas: present, targetReplicas }) => {
-        const removingReplicas = present.filter((brokerId) => !targetReplicas.includes(brokerId))
+      partitions: partitions.map(({ partition, replicas: currentReplicas, targetReplicas }) => {
+        const removingReplicas = currentReplicas.filter((brokerId) => !targetReplicas.includes(brokerId))
         return {
           partitionIndex: partition,
           replicas: [...targetReplicas, ...removingReplicas],
-          addingReplicas: targetReplicas.filter((brokerId) => !present.includes(brokerId)),
+          addingReplicas: targetReplicas.filter((brokerId) => !currentReplicas.includes(brokerId)),
           removingReplicas,
         }
       }),
@@ -132,7 +132,7 @@ async function electLeaders(
     partitions.map((partition) => ({ topic, partition })),
   )
   const elections = await mapItemResults(
-    requested ?? replicas.electable(context),
+    requested ?? replicas.electablePartitions(context),
     async (name): Promise<Election> => {
       if (electionType === PREFERRED) {
         return { ...name, isNeeded: await replicas.electPreferredLeader(context, name), error: null }
@@ -175,9 +175,9 @@ function describeLogDirs(
     results: [
       {
         logDir: path,
-        topics: byTopic(stored, (name, those) => ({
+        topics: byTopic(stored, (name, storedPartitions) => ({
           name,
-          partitions: those.map(({ partition, logBytes, lagOffsets }) => {
+          partitions: storedPartitions.map(({ partition, logBytes, lagOffsets }) => {
             return { partitionIndex: partition, partitionSize: logBytes, offsetLag: lagOffsets }
           }),
         })),
@@ -196,13 +196,13 @@ async function describeQuorum(
     return partitions.map(({ partitionIndex }) => ({ topic: topicName, partition: partitionIndex }))
   })
   const unsupported = requested.filter(
-    ({ topic, partition }) => topic !== METADATA.topic || partition !== METADATA.partition,
+    ({ topic, partition }) => topic !== METADATA_PARTITION.topic || partition !== METADATA_PARTITION.partition,
   )
-  if (unsupported.length > 0) return { topics: byTopic(unsupported, noQuorum) }
+  if (unsupported.length > 0) return { topics: byTopic(unsupported, noQuorumResult) }
   const { leaderId, leaderEpoch, highWatermark, voters, learners, endpoints } = await replicas.quorum(context)
   const hasDirectories = context.apiVersion >= 2
   const partition = {
-    partitionIndex: METADATA.partition,
+    partitionIndex: METADATA_PARTITION.partition,
     leaderId: leaderId ?? -1,
     leaderEpoch,
     highWatermark,
@@ -213,14 +213,14 @@ async function describeQuorum(
     return { nodeId: brokerId, listeners: [{ name: 'PEER', host, port }] }
   })
   return {
-    topics: [{ topicName: METADATA.topic, partitions: [partition] }],
+    topics: [{ topicName: METADATA_PARTITION.topic, partitions: [partition] }],
     ...(hasDirectories ? { nodes } : {}),
   }
 }
 
-function noQuorum(topicName: string, partitions: readonly PartitionName[]) {
+function noQuorumResult(topicName: string, partitions: readonly PartitionName[]) {
   const errorCode = KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION
-  const errorMessage = `only ${METADATA.topic}-${METADATA.partition} has a quorum of its own`
+  const errorMessage = `only ${METADATA_PARTITION.topic}-${METADATA_PARTITION.partition} has a quorum of its own`
   return {
     topicName,
     partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, errorCode, errorMessage })),
@@ -228,13 +228,13 @@ function noQuorum(topicName: string, partitions: readonly PartitionName[]) {
 }
 
 function memberMessage(member: QuorumMember, hasDirectory: boolean) {
-  const { brokerId, directoryId, logEndOffset, heardAtMs, caughtUpAtMs } = member
+  const { brokerId, directoryId, logEndOffset, lastResponseAtMs, caughtUpAtMs } = member
   const digits = directoryId.replaceAll('-', '')
   return {
     replicaId: brokerId,
     ...(hasDirectory ? { replicaDirectoryId: /^[0-9a-f]{32}$/.test(digits) ? digits : NO_UUID } : {}),
     logEndOffset: logEndOffset ?? -1,
-    lastFetchTimestamp: heardAtMs ?? -1,
+    lastFetchTimestamp: lastResponseAtMs ?? -1,
     lastCaughtUpTimestamp: caughtUpAtMs ?? -1,
   }
 }
@@ -249,9 +249,9 @@ function byTopic<Item extends PartitionName, Message>(
 ): Message[] {
   const topics = new Map<string, Item[]>()
   for (const item of items) {
-    const present = topics.get(item.topic)
-    if (present === undefined) topics.set(item.topic, [item])
-    else present.push(item)
+    const topicItems = topics.get(item.topic)
+    if (topicItems === undefined) topics.set(item.topic, [item])
+    else topicItems.push(item)
   }
   return [...topics].map(([topic, partitions]) => message(topic, partitions))
 }

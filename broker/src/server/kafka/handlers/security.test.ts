@@ -12,7 +12,7 @@ import {
 } from '@stratalog/kafka'
 import { saltPassword } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../../../config/feature-levels.ts'
-import { isPassword } from '../../../security/scram.ts'
+import { verifyPassword } from '../../../security/scram.ts'
 import { BrokerCore } from '../../../testing/broker-core.ts'
 import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
@@ -120,9 +120,9 @@ test('an invalid ACL has its own error, and the others are created', async () =>
   )
   assert.match(results[4]!.errorMessage ?? '', /it must be kafka-cluster/)
   assert.equal(core.controller.image.security.acls.size, 2)
-  const warnings = core.logged.filter(({ level }) => level === 'warn').map(({ message }) => message)
+  const warnings = core.logLines.filter(({ level }) => level === 'warn').map(({ message }) => message)
   assert.ok(warnings.some((text) => text.includes('no request needs cluster-action on a topic')))
-  assert.ok(core.logged.some(({ message }) => message === 'audit: changed'))
+  assert.ok(core.logLines.some(({ message }) => message === 'audit: changed'))
   await core.stop()
 })
 
@@ -148,7 +148,7 @@ test('users get passwords for both mechanisms, of which only the verifiers are k
     }) as [Buffer, Buffer, Buffer]
     const verifier = { salt, storedKey, serverKey, iterations }
     assert.deepEqual(
-      [await isPassword(mechanism, 'secret', verifier), await isPassword(mechanism, 'other', verifier)],
+      [await verifyPassword(mechanism, 'secret', verifier), await verifyPassword(mechanism, 'other', verifier)],
       [true, false],
     )
   }
@@ -168,7 +168,7 @@ test('users get passwords for both mechanisms, of which only the verifiers are k
       ['carol', KAFKA_ERRORS.RESOURCE_NOT_FOUND],
     ],
   )
-  const written = JSON.stringify(core.logged)
+  const written = JSON.stringify(core.logLines)
   for (const { storedKey, serverKey, salt } of credentials.values()) {
     for (const secret of [storedKey, serverKey, salt]) assert.ok(!written.includes(secret))
   }

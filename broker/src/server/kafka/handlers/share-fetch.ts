@@ -22,7 +22,7 @@ import { revocationOf } from '../../../service/request-context.ts'
 import { type JobResult, MEMBER_ID_CHARS_MAX } from '../../../service/share-groups/share-api.ts'
 import { errorMessageOf, kafkaErrorCode, shareFetchErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
-import { NamedLeaders } from '../named-topic.ts'
+import { LeaderHints } from '../named-topic.ts'
 import { type AcknowledgedPartition, acknowledge } from '../share-acknowledgements.ts'
 import { ShareDelivery } from '../share-delivery.ts'
 import { CLOSING_EPOCH, type SharePartition, type ShareSession } from '../share-sessions.ts'
@@ -48,14 +48,14 @@ export function shareFetchHandlers(services: ShareFetchServices): readonly Kafka
 class ShareRequest {
   readonly #services: ShareFetchServices
   readonly #context: KafkaContext
-  readonly #leaders: NamedLeaders
+  readonly #leaders: LeaderHints
   /** The partition responses, by topic id and then by partition. */
   readonly #responses = new Map<string, Map<number, PartitionResponse>>()
 
   constructor(services: ShareFetchServices, context: KafkaContext) {
     this.#services = services
     this.#context = context
-    this.#leaders = new NamedLeaders(services.addresses, context)
+    this.#leaders = new LeaderHints(services.addresses, context)
   }
 
   async fetch(request: ShareFetchRequest): Promise<Draft<ShareFetchResponse>> {
@@ -68,7 +68,7 @@ class ShareRequest {
     if ((isRenewAck && requestsRecords) || (isAcknowledging && shareSessionEpoch === OPENING_EPOCH)) {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
     }
-    const session = this.#session(request, shareSessionEpoch === OPENING_EPOCH)
+    const session = this.#openOrFindSession(request, shareSessionEpoch === OPENING_EPOCH)
     if ('errorCode' in session) return session
     for (const { partitionIndex, errorCode, errorMessage, topicId } of await this.#acknowledge(session, request)) {
       this.#setResponse(topicId, partitionIndex, {
@@ -79,7 +79,7 @@ class ShareRequest {
     if (shareSessionEpoch === CLOSING_EPOCH) await this.#release(session)
     else if (!isRenewAck) {
       for (const { topicId, partitions } of topics) {
-        for (const { partitionIndex } of partitions) session.want({ topicId, partition: partitionIndex })
+        for (const { partitionIndex } of partitions) session.startFetching({ topicId, partition: partitionIndex })
       }
       for (const { topicId, partitions } of forgottenTopicsData) {
         for (const partition of partitions) session.forget({ topicId, partition })
@@ -98,7 +98,7 @@ class ShareRequest {
   }
 
   async acknowledge(request: ShareAcknowledgeRequest): Promise<Draft<ShareAcknowledgeResponse>> {
-    const session = this.#session(request, false)
+    const session = this.#openOrFindSession(request, false)
     if ('errorCode' in session) return session
     const results = await this.#acknowledge(session, request)
     if (request.shareSessionEpoch === CLOSING_EPOCH) await this.#release(session)
@@ -114,7 +114,7 @@ class ShareRequest {
   }
 
   /** Returns the request's session, or the top-level error. */
-  #session(
+  #openOrFindSession(
     { groupId, memberId, shareSessionEpoch }: Pick<ShareFetchRequest, 'groupId' | 'memberId' | 'shareSessionEpoch'>,
     mayOpen: boolean,
   ): ShareSession | { readonly errorCode: number; readonly errorMessage?: string } {
@@ -125,7 +125,7 @@ class ShareRequest {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST, errorMessage }
     }
     try {
-      shares.assertMember(this.#context, groupId)
+      shares.assertGroupReadable(this.#context, groupId)
     } catch (error) {
       return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
@@ -164,7 +164,8 @@ class ShareRequest {
       await delivery.run(request, () => this.#responses.size === 0)
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      // The coordinator is changing, or its queue was closed: the client retries.
+      // A retriable error (the coordinator is changing, or its queue was closed) is not reported. The client fetches
+      // again.
       if (!error.retriable) return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
     // An expired SASL session is not reported as an error, because the client may re-authenticate on this connection.

@@ -44,12 +44,12 @@ function describeHandler(shares: ShareApi): KafkaHandler {
 
 async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId, topics }: RequestedGroup) {
   try {
-    const found = await shares.offsets(context, groupId, topics?.map(({ topicName }) => topicName) ?? null)
-    const all = topics ?? [...found].map(([topicName]) => ({ topicName, partitions: null }))
+    const progressByTopic = await shares.offsets(context, groupId, topics?.map(({ topicName }) => topicName) ?? null)
+    const reportedTopics = topics ?? [...progressByTopic].map(([topicName]) => ({ topicName, partitions: null }))
     return {
       groupId,
-      topics: all.map(({ topicName, partitions }) => {
-        const topic = found.get(topicName) ?? { topicId: NO_UUID, partitions: [] }
+      topics: reportedTopics.map(({ topicName, partitions }) => {
+        const topic = progressByTopic.get(topicName) ?? { topicId: NO_UUID, partitions: [] }
         if (isStratalogError(topic)) {
           const error = { errorCode: coordinatorErrorCode(topic), errorMessage: errorMessageOf(topic) }
           const failed = (partitions ?? []).map((partitionIndex) => ({ partitionIndex, startOffset: -1, ...error }))
@@ -74,15 +74,15 @@ async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId,
 
 function alterHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(AlterShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
-    const named = topics.filter(({ partitions }) => partitions.length > 0)
-    const wanted = named.map(({ topicName, partitions }) => ({
+    const nonEmptyTopics = topics.filter(({ partitions }) => partitions.length > 0)
+    const wanted = nonEmptyTopics.map(({ topicName, partitions }) => ({
       name: topicName,
       starts: new Map(partitions.map(({ partitionIndex, startOffset }) => [partitionIndex, startOffset])),
     }))
-    return await respond(shares.alterOffsets(context, groupId, wanted), (change, index) => ({
-      topicName: named[index]!.topicName,
+    return await buildResponse(shares.alterOffsets(context, groupId, wanted), (change, index) => ({
+      topicName: nonEmptyTopics[index]!.topicName,
       ...idOf(change),
-      partitions: named[index]!.partitions.map(({ partitionIndex }) => {
+      partitions: nonEmptyTopics[index]!.partitions.map(({ partitionIndex }) => {
         const isUnknown = !isStratalogError(change) && (partitionIndex < 0 || partitionIndex >= change.partitionCount)
         return { partitionIndex, ...errorOf(isUnknown ? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION') : change) }
       }),
@@ -93,7 +93,7 @@ function alterHandler(shares: ShareApi): KafkaHandler {
 function deleteHandler(shares: ShareApi): KafkaHandler {
   return kafkaHandler(DeleteShareGroupOffsets, [0, 0], async (context, { groupId, topics }) => {
     const wanted = topics.map(({ topicName }) => ({ name: topicName }))
-    return await respond(shares.deleteOffsets(context, groupId, wanted), (change, index) => {
+    return await buildResponse(shares.deleteOffsets(context, groupId, wanted), (change, index) => {
       return { topicName: topics[index]!.topicName, ...idOf(change), ...errorOf(change) }
     })
   })
@@ -104,8 +104,8 @@ interface ErrorFields {
   readonly errorMessage: string | null
 }
 
-/** The response has either an error of the group or a result for each topic. */
-async function respond<Result>(
+/** Builds the response to an offset change: either one error for the whole group, or a result for each topic. */
+async function buildResponse<Result>(
   changing: Promise<readonly OffsetChange[]>,
   resultOf: (change: OffsetChange, index: number) => Result,
 ): Promise<ErrorFields | { readonly responses: readonly Result[] }> {

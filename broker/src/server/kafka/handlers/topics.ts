@@ -28,7 +28,7 @@ interface Services {
 
 type NewTopic = CreateTopicsRequest['topics'][number]
 
-/** Selects the broker's default. */
+/** A partition count or replication factor that selects the broker's default. */
 const DEFAULT = -1
 const NO_COMMAND_ID = ''
 const PLAIN_DELETION = { commandId: NO_COMMAND_ID, topicId: Buffer.alloc(0), validateOnly: false }
@@ -55,7 +55,7 @@ async function createTopics(
   const results = await mapItemResults(
     deduplicate(requested, ({ name }) => name),
     async ({ item, isRepeated }) => {
-      if (isRepeated) throw repeated(item.name)
+      if (isRepeated) throw duplicateTopicError(item.name)
       const { name } = item
       const options = { validateOnly, commandId: NO_COMMAND_ID }
       const topic = await topics.create(context, { name, ...(await layoutOf(topics, context, item)), ...options })
@@ -85,8 +85,8 @@ async function layoutOf(topics: TopicApi, context: KafkaContext, topic: NewTopic
     const configs = Object.fromEntries(
       topic.configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
     )
-    const smallest = { name: topic.name, partitionCount: 1, replicationFactor: 1, configs }
-    await topics.create(context, { ...smallest, validateOnly: true, commandId: NO_COMMAND_ID })
+    const minimalTopic = { name: topic.name, partitionCount: 1, replicationFactor: 1, configs }
+    await topics.create(context, { ...minimalTopic, validateOnly: true, commandId: NO_COMMAND_ID })
     throw error
   }
 }
@@ -131,7 +131,7 @@ async function deleteTopics(
     async ({ item: { name, topicId }, isRepeated }) => {
       if (name === null && topicId === NO_UUID) throw invalidField('name', 'a topic needs a name or an id')
       if (isRepeated)
-        throw name === null ? invalidField('topic_id', `${topicId} is in the request twice`) : repeated(name)
+        throw name === null ? invalidField('topic_id', `${topicId} is in the request twice`) : duplicateTopicError(name)
       if (name === null) return { topicId, ...(await topics.deleteById(context, topicId)) }
       if (topicId !== NO_UUID) throw invalidField('topic_id', 'a topic is named by its name or by its id, not by both')
       const deleted = await topics.delete(context, { name, ...PLAIN_DELETION })
@@ -151,7 +151,7 @@ async function createPartitions(
   const results = await mapItemResults(
     deduplicate(requested, ({ name }) => name),
     async ({ item: { name, count, assignments }, isRepeated }) => {
-      if (isRepeated) throw repeated(name)
+      if (isRepeated) throw duplicateTopicError(name)
       await topics.addPartitions(context, {
         name,
         partitionCount: count,
@@ -173,6 +173,6 @@ function deduplicate<Item>(items: readonly Item[], keyOf: (item: Item) => string
   return [...byKey.values()]
 }
 
-function repeated(name: string): StratalogError {
+function duplicateTopicError(name: string): StratalogError {
   return new StratalogError('INVALID_REQUEST', `topic ${JSON.stringify(name)} is in the request twice`, { topic: name })
 }

@@ -88,7 +88,7 @@ function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
     topics: topics.map(({ name, partitionIndexes }) => ({
       name,
       partitions: partitionIndexes.map((partitionIndex) => {
-        const open = descriptions.openAt(context, name, partitionIndex)
+        const open = descriptions.openTransactionsOf(context, name, partitionIndex)
         if (isStratalogError(open)) {
           return { partitionIndex, errorCode: kafkaErrorCode(open), errorMessage: open.message }
         }

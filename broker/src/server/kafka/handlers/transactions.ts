@@ -3,7 +3,7 @@
  *
  * With `transaction.version` 2, partitions and groups are added implicitly and each transaction has its own epoch.
  * Pre-KIP-890 clients use older request versions. They add partitions and groups with explicit requests, and keep one
- * epoch for all transactions.
+ * epoch for all transactions. The service `v1` handles their requests.
  */
 import {
   AddOffsetsToTxn,
@@ -46,15 +46,15 @@ export async function registerProducer(
   context: KafkaContext,
   { transactionalId, transactionTimeoutMs, producerId, producerEpoch }: InitProducerIdRequest,
 ): Promise<Draft<InitProducerIdResponse>> {
-  const known = producerId < 0 ? null : { producerId, producerEpoch }
+  const currentProducer = producerId < 0 ? null : { producerId, producerEpoch }
   try {
-    return await transactions.register(context, transactionalId ?? '', transactionTimeoutMs, known)
+    return await transactions.register(context, transactionalId ?? '', transactionTimeoutMs, currentProducer)
   } catch (error) {
     return { errorCode: errorCodeOf(error, context, FENCED_SINCE.initProducerId), producerId: -1, producerEpoch: -1 }
   }
 }
 
-function endHandler({ registered, older, connections }: TransactionServices): KafkaHandler {
+function endHandler({ registered, v1, connections }: TransactionServices): KafkaHandler {
   return kafkaHandler(EndTxn, [0, 5], async (context, request) => {
     const { transactionalId, producerId, producerEpoch, committed } = request
     const transaction = { producerId, producerEpoch }
@@ -68,7 +68,7 @@ function endHandler({ registered, older, connections }: TransactionServices): Ka
         context.connection.destroy()
         return null
       }
-      await older.end(context, { transactionalId, transaction }, outcome)
+      await v1.end(context, { transactionalId, transaction }, outcome)
       return {}
     } catch (error) {
       return { errorCode: errorCodeOf(error, context) }
@@ -77,25 +77,25 @@ function endHandler({ registered, older, connections }: TransactionServices): Ka
 }
 
 /** Handles AddPartitionsToTxn up to version 3. Later versions are used only between Kafka brokers. */
-function partitionsHandler({ older }: TransactionServices): KafkaHandler {
+function partitionsHandler({ v1 }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddPartitionsToTxn, [0, 3], async (context, request) => {
     const topics = request.v3AndBelowTopics
-    const named = {
+    const transactionIds = {
       transactionalId: request.v3AndBelowTransactionalId,
       transaction: { producerId: request.v3AndBelowProducerId, producerEpoch: request.v3AndBelowProducerEpoch },
     }
-    const partitions = topics.flatMap(({ name: topic, partitions: numbers }) => {
-      return numbers.map((partition) => ({ topic, partition }))
+    const partitions = topics.flatMap(({ name: topic, partitions: partitionIndexes }) => {
+      return partitionIndexes.map((partition) => ({ topic, partition }))
     })
-    const codes = await older.addPartitions(context, named, partitions).then(codesOf, (error: unknown) => {
+    const codes = await v1.addPartitions(context, transactionIds, partitions).then(codesOf, (error: unknown) => {
       const code = errorCodeOf(error, context)
       return partitions.map(() => code)
     })
     const code = codes.values()
     return {
-      resultsByTopicV3AndBelow: topics.map(({ name, partitions: numbers }) => ({
+      resultsByTopicV3AndBelow: topics.map(({ name, partitions: partitionIndexes }) => ({
         name,
-        resultsByPartition: numbers.map((partitionIndex) => {
+        resultsByPartition: partitionIndexes.map((partitionIndex) => {
           return { partitionIndex, partitionErrorCode: code.next().value ?? 0 }
         }),
       })),
@@ -104,16 +104,16 @@ function partitionsHandler({ older }: TransactionServices): KafkaHandler {
 }
 
 /** The error code of each partition. If any partition fails, none is added: the others get OPERATION_NOT_ATTEMPTED. */
-function codesOf(faults: readonly (StratalogError | null)[]): readonly number[] {
-  if (faults.every((fault) => fault === null)) return faults.map(() => 0)
-  return faults.map((fault) => (fault === null ? KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED : kafkaErrorCode(fault)))
+function codesOf(errors: readonly (StratalogError | null)[]): readonly number[] {
+  if (errors.every((error) => error === null)) return errors.map(() => 0)
+  return errors.map((error) => (error === null ? KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED : kafkaErrorCode(error)))
 }
 
-function groupHandler({ older }: TransactionServices): KafkaHandler {
+function groupHandler({ v1 }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddOffsetsToTxn, [0, 4], async (context, request) => {
     const { transactionalId, producerId, producerEpoch, groupId } = request
     try {
-      await older.addGroup(context, { transactionalId, transaction: { producerId, producerEpoch } }, groupId)
+      await v1.addGroup(context, { transactionalId, transaction: { producerId, producerEpoch } }, groupId)
       return {}
     } catch (error) {
       return { errorCode: errorCodeOf(error, context) }
@@ -121,13 +121,12 @@ function groupHandler({ older }: TransactionServices): KafkaHandler {
   })
 }
 
-function offsetHandler({ transactions: { registered, older }, groups }: Services): KafkaHandler {
+function offsetHandler({ transactions: { registered, v1 }, groups }: Services): KafkaHandler {
   return kafkaHandler(TxnOffsetCommit, [0, 6], (context, request) => {
     const { transactionalId, groupId, producerId, producerEpoch } = request
     const transaction = { producerId, producerEpoch }
     const join = async () => {
-      if (context.apiVersion < OWN_EPOCH_SINCE)
-        return await older.internalIdFor(groupId, { transactionalId, transaction })
+      if (context.apiVersion < OWN_EPOCH_SINCE) return await v1.internalIdFor(groupId, { transactionalId, transaction })
       await registered.joinGroup(transactionalId, transaction, groupId)
       return transaction
     }

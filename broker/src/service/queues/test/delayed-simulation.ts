@@ -1,34 +1,36 @@
 /**
- * Delayed jobs under faults, from one seed: the coordinator changes, the topic is re-created, and appends to the queue
- * fail before or after they are written, or break. One seed in three runs at feature level 2.
+ * A seeded simulation of delayed jobs under faults: the coordinator changes, the topic is re-created, and appends to
+ * the queue fail before or after they are written, or throw an unexpected error. One seed in three runs at feature
+ * level 2. The simulation checks these invariants:
  *
- * - A job whose `add` was acknowledged is in the queue exactly once, and not before its time, however often its request was repeated.
+ * - A job whose `add` was acknowledged is enqueued exactly once and not before its due time, however often its request
+ *   was retried.
  * - Jobs with the same due time enter the queue in the order of their requests.
- * - A job that was cancelled or replaced is never put, nor is one of a deleted topic.
- * - Of jobs with the same id that are put without a time, one is in the queue.
- * - A schedule runs once for each of its times, however late, and continues when faults end. Declaring it again changes nothing, and
- *   neither does a job that is put with its id.
+ * - A job is never enqueued after it was cancelled or replaced, or after its topic was deleted.
+ * - If several jobs with the same id are put without a delay, exactly one of them is enqueued.
+ * - A schedule runs once for each of its due times, however late, and continues when the faults end. Redeclaring the
+ *   schedule, or putting a job with its id, does not change it.
  */
 import assert from 'node:assert/strict'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { Random } from 'raft-ts/testing'
 import { settled } from '../../../testing/manual-clock.ts'
 import type { AddedJobs, NewDelayedJob } from '../delayed-job-intake.ts'
-import { type Fault, LaterJobs, laterJob, type PutJob, QUEUE } from './later-jobs.ts'
+import { DelayedJobsFixture, type Fault, laterJob, type PutJob, QUEUE } from './later-jobs.ts'
 
 const STEPS = 60
 const HEALING_MS = 5000
 const EVERY_MS = 1000
-/** Due times are multiples of it, so that many are equal. */
+/** Due times are multiples of this step, so that many are equal. */
 const DUE_STEP_MS = 250
 const RETRY_MS = 30
-const BROKEN = 'the answer makes no sense'
+const UNEXPECTED_ERROR_TEXT = 'the answer makes no sense'
 
 interface SimJob {
   /** Counts the re-creations of the topic before the job was put. */
   readonly generation: number
   readonly dueMs: number
-  /** 0 = once. */
+  /** The interval of a schedule; 0 for a job that runs once. */
   readonly everyMs: number
   /** The id shared by duplicates, of which only one is enqueued; null if the job has its own id. */
   readonly sharedId: string | null
@@ -39,7 +41,7 @@ interface SimJob {
   isCancelled: boolean
   /** Whether it must follow the earlier jobs with its due time. */
   isOrdered: boolean
-  /** Requests with the job that have no response yet. */
+  /** The number of in-flight requests that contain the job. */
   requestCount: number
   putCount: number
   lastPutMs: number
@@ -48,65 +50,65 @@ interface SimJob {
 export class DelayedSimulation {
   readonly #random: Random
   readonly #jobs: SimJob[] = []
-  readonly #later: LaterJobs
+  readonly #fixture: DelayedJobsFixture
   /** Collected instead of thrown, because the appending code would treat an exception as an injected fault. */
   readonly #violations: string[] = []
   #isFaulty = true
   /** The id of the last job that was put several times. */
   #sharedId: string | null = null
   /** The index of the schedule that is redeclared repeatedly. */
-  #declared: number | null = null
+  #declaredIndex: number | null = null
   #generation = 0
   /** The index of the last ordered job that was put, by due time. */
   readonly #lastOrdered = new Map<number, number>()
 
-  constructor(seed: number, later: LaterJobs) {
+  constructor(seed: number, fixture: DelayedJobsFixture) {
     this.#random = new Random(seed)
-    this.#later = later
-    if (seed % 3 === 0) later.featureLevel = 2
-    later.fault = () => (this.#isFaulty ? this.#fault() : null)
-    later.onPut = (job) => this.#onPut(job)
+    this.#fixture = fixture
+    if (seed % 3 === 0) fixture.featureLevel = 2
+    fixture.fault = () => (this.#isFaulty ? this.#fault() : null)
+    fixture.onPut = (job) => this.#onPut(job)
   }
 
   async run(): Promise<void> {
     for (let step = 0; step < STEPS; step++) await this.#step()
     this.#isFaulty = false
     this.#holdCommits(false)
-    this.#later.updateView()
-    for (let waitedMs = 0; waitedMs < HEALING_MS; waitedMs += 100) await this.#later.clock.advance(100)
-    this.#later.close()
+    this.#fixture.updateView()
+    for (let waitedMs = 0; waitedMs < HEALING_MS; waitedMs += 100) await this.#fixture.clock.advance(100)
+    this.#fixture.close()
     this.#check()
   }
 
   async #step(): Promise<void> {
-    const what = this.#random.below(50)
-    const { clock } = this.#later
-    if (what < 22) this.#add()
-    else if (what < 26) this.#replace()
-    else if (what < 29) this.#addShared()
-    else if (what < 33) this.#declare()
-    else if (what < 39) this.#cancel()
-    else if (what < 40) this.#recreate()
-    else if (what < 45) this.#elect()
-    else this.#later.updateView()
+    const roll = this.#random.below(50)
+    const { clock } = this.#fixture
+    if (roll < 22) this.#add()
+    else if (roll < 26) this.#replace()
+    else if (roll < 29) this.#addShared()
+    else if (roll < 33) this.#declare()
+    else if (roll < 39) this.#cancel()
+    else if (roll < 40) this.#recreate()
+    else if (roll < 45) this.#elect()
+    else this.#fixture.updateView()
     // Responses are lost if the coordinator changes while its commits are held.
     this.#holdCommits(this.#random.below(6) === 0)
     await clock.advance(1 + this.#random.below(150))
   }
 
   #holdCommits(isHeld: boolean): void {
-    this.#later.cluster.holdsCommits = isHeld
-    if (!isHeld) this.#later.cluster.commit()
+    this.#fixture.cluster.holdsCommits = isHeld
+    if (!isHeld) this.#fixture.cluster.commit()
   }
 
   #elect(): void {
-    this.#later.cluster.elect(1 + this.#random.below(3), this.#random.below(2) === 0 ? 'kept' : 'lost')
+    this.#fixture.cluster.elect(1 + this.#random.below(3), this.#random.below(2) === 0 ? 'kept' : 'lost')
   }
 
-  #newJob(given: Partial<SimJob> = {}): SimJob {
+  #newJob(overrides: Partial<SimJob> = {}): SimJob {
     const everyMs = this.#random.below(10) === 0 ? EVERY_MS : 0
-    // Clocks differ: some are overdue when they arrive.
-    const steps = Math.ceil(this.#later.clock.nowMs() / DUE_STEP_MS) - (everyMs === 0 ? 2 : 0) + this.#random.below(9)
+    // Simulates clock skew, which makes some jobs overdue when they arrive.
+    const steps = Math.ceil(this.#fixture.clock.nowMs() / DUE_STEP_MS) - (everyMs === 0 ? 2 : 0) + this.#random.below(9)
     const job: SimJob = {
       generation: this.#generation,
       dueMs: steps * DUE_STEP_MS,
@@ -119,7 +121,7 @@ export class DelayedSimulation {
       requestCount: 0,
       putCount: 0,
       lastPutMs: 0,
-      ...given,
+      ...overrides,
     }
     this.#jobs.push(job)
     return job
@@ -130,7 +132,7 @@ export class DelayedSimulation {
     const added = Array.from({ length: 1 + this.#random.below(5) }, () => this.#newJob())
     const jobs = added.map((job, i) => {
       const jobId = this.#random.below(3) === 0 ? `job ${first + i}` : null
-      job.isOrdered = job.everyMs === 0 && (jobId === null || this.#later.featureLevel > 2)
+      job.isOrdered = job.everyMs === 0 && (jobId === null || this.#fixture.featureLevel > 2)
       return laterJob(String(first + i), job.dueMs, { jobId, everyMs: job.everyMs })
     })
     this.#send(added, jobs, this.#random.below(4) === 0 ? '' : `request ${first}`)
@@ -142,7 +144,7 @@ export class DelayedSimulation {
   #send(added: readonly SimJob[], jobs: readonly NewDelayedJob[], requestId: string): void {
     const repeat = (): void => {
       if (requestId === '') return
-      this.#later.clock.schedule(RETRY_MS, () => {
+      this.#fixture.clock.schedule(RETRY_MS, () => {
         if (added[0]!.generation !== this.#generation) return
         this.#send(added, jobs, requestId)
       })
@@ -157,7 +159,7 @@ export class DelayedSimulation {
         if (this.#random.below(4) === 0) repeat()
       },
       (error: unknown) => {
-        expected(error)
+        assertExpectedError(error)
         for (const job of added) job.isOrdered = false
         repeat()
       },
@@ -166,24 +168,24 @@ export class DelayedSimulation {
 
   #request(added: readonly SimJob[], jobs: readonly NewDelayedJob[], requestId: string): Promise<AddedJobs> {
     for (const job of added) job.requestCount++
-    return this.#later.delayed.add(QUEUE, jobs, requestId).finally(() => {
+    return this.#fixture.delayed.add(QUEUE, jobs, requestId).finally(() => {
       for (const job of added) job.requestCount--
     })
   }
 
   /** Redeclares a schedule, as a service does at each start. */
   #declare(): void {
-    const nowMs = this.#later.clock.nowMs()
-    if (this.#declared === null) {
-      this.#declared = this.#jobs.length
+    const nowMs = this.#fixture.clock.nowMs()
+    if (this.#declaredIndex === null) {
+      this.#declaredIndex = this.#jobs.length
       this.#newJob({ dueMs: nowMs, everyMs: EVERY_MS })
     }
-    const job = this.#jobs[this.#declared]!
-    const jobId = `declared ${this.#declared}`
-    const schedule = laterJob(String(this.#declared), nowMs, { jobId, everyMs: EVERY_MS, delayMs: 0 })
+    const job = this.#jobs[this.#declaredIndex]!
+    const jobId = `declared ${this.#declaredIndex}`
+    const schedule = laterJob(String(this.#declaredIndex), nowMs, { jobId, everyMs: EVERY_MS, delayMs: 0 })
     this.#request([job], [schedule], '').then(() => {
       job.id = jobId
-    }, expected)
+    }, assertExpectedError)
     if (this.#random.below(2) === 0) this.#putNow(jobId)
   }
 
@@ -192,19 +194,19 @@ export class DelayedSimulation {
     for (const job of this.#jobs) {
       // A request in flight, even a repeat, may reach the new topic.
       const isSettled = job.id !== null && job.requestCount === 0
-      job.isGone = isSettled && (job.isGone === true || this.#later.featureLevel > 2) ? true : 'maybe'
+      job.isGone = isSettled && (job.isGone === true || this.#fixture.featureLevel > 2) ? true : 'maybe'
       job.isCancelled &&= isSettled
       job.putCount = 0
       job.isOrdered = false
     }
     this.#generation++
     this.#sharedId = null
-    this.#declared = null
-    this.#later.createTopic()
+    this.#declaredIndex = null
+    this.#fixture.createTopic()
     if (this.#random.below(2) === 0) this.#elect()
   }
 
-  /** Another job with the id of one that may still wait. */
+  /** Adds a job with the id of an earlier job that may not be due yet. */
   #replace(): void {
     const former = this.#pick()
     if (former === undefined) return
@@ -212,44 +214,44 @@ export class DelayedSimulation {
     const jobId = former.id!
     const value = String(this.#jobs.length)
     const job = this.#newJob()
-    this.#later.delayed.add(QUEUE, [laterJob(value, job.dueMs, { jobId, everyMs: job.everyMs })]).then(() => {
+    this.#fixture.delayed.add(QUEUE, [laterJob(value, job.dueMs, { jobId, everyMs: job.everyMs })]).then(() => {
       if (former.generation === this.#generation) former.isGone = true
       job.id = jobId
-    }, expected)
+    }, assertExpectedError)
   }
 
-  /** The same job several times, as by callers that repeat what was not acknowledged. */
+  /** Puts the same job several times, like callers that retry an unacknowledged request. */
   #addShared(): void {
-    const isLater = this.#random.below(2) === 0
-    this.#sharedId = (isLater ? this.#sharedId : null) ?? `shared ${this.#jobs.length}`
+    const reusesPreviousId = this.#random.below(2) === 0
+    this.#sharedId = (reusesPreviousId ? this.#sharedId : null) ?? `shared ${this.#jobs.length}`
     for (let i = 0; i < 2; i++) this.#putNow(this.#sharedId)
   }
 
   #putNow(sharedId: string): void {
     const value = String(this.#jobs.length)
-    const job = this.#newJob({ sharedId, dueMs: this.#later.clock.nowMs(), everyMs: 0 })
-    const adding = this.#later.delayed.add(QUEUE, [
+    const job = this.#newJob({ sharedId, dueMs: this.#fixture.clock.nowMs(), everyMs: 0 })
+    const adding = this.#fixture.delayed.add(QUEUE, [
       laterJob(value, job.dueMs, { jobId: sharedId, unlessPut: true, delayMs: 0 }),
     ])
     adding.then(({ isPending }) => {
       job.id = sharedId
       const isMissing = !this.#jobs.some((other) => other.sharedId === sharedId && other.putCount > 0)
       if (isMissing && !isPending && job.isGone === false) this.#violations.push(`${sharedId} is not in the queue yet`)
-    }, expected)
+    }, assertExpectedError)
   }
 
   #cancel(): void {
     const job = this.#pick()
     if (job === undefined) return
     job.isGone = 'maybe'
-    this.#later.delayed.cancel(QUEUE, job.id!).then((isCancelled) => {
+    this.#fixture.delayed.cancel(QUEUE, job.id!).then((isCancelled) => {
       if (job.generation !== this.#generation) return
       job.isGone = isCancelled
       job.isCancelled = isCancelled
-    }, expected)
+    }, assertExpectedError)
   }
 
-  /** Picks a job that is known to be stored, unless it was already enqueued. */
+  /** Picks a random job that was acknowledged and has not been removed. It may already have been enqueued. */
   #pick(): SimJob | undefined {
     const job = this.#jobs[this.#random.below(Math.max(1, this.#jobs.length))]
     const isKnown = job !== undefined && job.id !== null && job.sharedId === null && job.isGone === false
@@ -261,7 +263,7 @@ export class DelayedSimulation {
     if (kind === 0) return { error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: false }
     if (kind === 1) return { error: new StratalogError('QUEUE_FULL'), isWritten: false }
     if (kind === 2) return { error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: true }
-    return kind === 3 ? { error: new Error(BROKEN), isWritten: true } : null
+    return kind === 3 ? { error: new Error(UNEXPECTED_ERROR_TEXT), isWritten: true } : null
   }
 
   #onPut({ value, atMs }: PutJob): void {
@@ -284,7 +286,7 @@ export class DelayedSimulation {
 
   #check(): void {
     assert.deepEqual(this.#violations, [])
-    const nowMs = this.#later.clock.nowMs()
+    const nowMs = this.#fixture.clock.nowMs()
     const shared = new Map<string, { putCount: number; isKnown: boolean }>()
     for (const [n, job] of this.#jobs.entries()) {
       const { id, sharedId, isGone, isCancelled, everyMs, putCount, lastPutMs } = job
@@ -307,11 +309,11 @@ export class DelayedSimulation {
 }
 
 /** Accepts the errors of a coordinator change, after which the outcome is unknown. */
-function expected(error: unknown): void {
-  if (!isStratalogError(error) && (error as Error).message !== BROKEN) throw error
+function assertExpectedError(error: unknown): void {
+  if (!isStratalogError(error) && (error as Error).message !== UNEXPECTED_ERROR_TEXT) throw error
 }
 
 export async function simulateDelayed(seed: number): Promise<void> {
-  await new DelayedSimulation(seed, await LaterJobs.open()).run()
+  await new DelayedSimulation(seed, await DelayedJobsFixture.open()).run()
   await settled()
 }

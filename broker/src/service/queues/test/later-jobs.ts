@@ -27,10 +27,10 @@ export interface PutJob {
   readonly atMs: number
 }
 
-export class LaterJobs {
+export class DelayedJobsFixture {
   readonly clock: ManualClock = new ManualClock()
   readonly cluster: MemoryLogCluster = new MemoryLogCluster()
-  /** In the order of the queue. */
+  /** The jobs that were enqueued, in queue order. */
   readonly put: PutJob[] = []
   /** The fault for the next batch; null = none. */
   fault: () => Fault | null = () => null
@@ -39,15 +39,15 @@ export class LaterJobs {
   featureLevel: number = FEATURE_LEVEL_MAX
   /** Null while the queue does not exist. */
   #topicId: string | null = topicIdOf(1)
-  /** The brokers' view, which lags until {@link updateView}. */
+  /** The topic id that the brokers know. It is stale until {@link updateView} is called. */
   #knownTopicId = this.#topicId
   #topicCount = 1
   readonly #brokers: { readonly replica: Replica; readonly delayed: DelayedJobs }[] = []
   readonly #producers = new ProducerState(1000)
   #producerCount = 0
 
-  static async open(): Promise<LaterJobs> {
-    const jobs = new LaterJobs()
+  static async open(): Promise<DelayedJobsFixture> {
+    const jobs = new DelayedJobsFixture()
     for (const brokerId of [1, 2, 3]) {
       const replica = await openReplica(jobs.cluster, brokerId, jobs.clock, { checkpointBytesMin: 20_000 })
       jobs.#brokers.push({ replica, delayed: new DelayedJobs(jobs.#optionsOf(replica)) })
@@ -69,7 +69,7 @@ export class LaterJobs {
     this.#topicId = null
   }
 
-  /** Replaces the topic, if there is one. */
+  /** Creates the topic with a new id, replacing any existing topic. */
   createTopic(): void {
     this.#topicId = topicIdOf(++this.#topicCount)
   }
@@ -99,7 +99,7 @@ export class LaterJobs {
       features: featureGate(() => this.featureLevel),
       appender: { append: async ({ topicId }, batch) => this.#append(topicId, batch) },
       newProducer: async () => ({ producerId: ++this.#producerCount, producerEpoch: 0 }),
-      giveUp: async (_queue, _jobs, error) => {
+      deadLetterRejected: async (_queue, _jobs, error) => {
         throw error
       },
       scheduleOwners: { mayRun: () => true, charge: () => 0 },
@@ -123,8 +123,8 @@ export class LaterJobs {
         this.onPut(job)
         this.put.push(job)
       }
-      const place = { baseOffset, lastOffset: this.put.length - 1, leaderEpoch: 1, logAppendTimeMs: -1 }
-      this.#producers.append(written, place, this.clock.nowMs())
+      const position = { baseOffset, lastOffset: this.put.length - 1, leaderEpoch: 1, logAppendTimeMs: -1 }
+      this.#producers.append(written, position, this.clock.nowMs())
     }
     if (fault !== null) throw fault.error
   }
@@ -134,8 +134,8 @@ function topicIdOf(n: number): string {
   return n.toString(16).padStart(32, '0')
 }
 
-/** A job with this value. */
-export function laterJob(value: string, dueMs: number, more: Partial<NewDelayedJob> = {}): NewDelayedJob {
+/** Creates a delayed job that runs once, at `dueMs`. */
+export function laterJob(value: string, dueMs: number, overrides: Partial<NewDelayedJob> = {}): NewDelayedJob {
   const once = { everyMs: 0, cron: '', timeZone: '', priority: 0, unlessPut: false, key: null, headers: [] }
-  return { ...once, jobId: null, dueMs, value: Buffer.from(value), ...more }
+  return { ...once, jobId: null, dueMs, value: Buffer.from(value), ...overrides }
 }

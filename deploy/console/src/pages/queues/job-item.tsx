@@ -14,18 +14,18 @@ export type JobContent = Pick<JobEntry, 'key' | 'keyBase64' | 'value' | 'valueBa
 export interface JobItemProps {
   readonly id: string
   readonly job: JobContent
-  readonly facts: ComponentChildren
+  readonly summary: ComponentChildren
   readonly actions: ComponentChildren
   readonly error?: string | undefined
   readonly stack?: string
   /** The download URL of the value; null for a job that is not in a topic yet. */
-  readonly download: string | null
+  readonly downloadUrl: string | null
 }
 
 /** The preview is cut to this length, which is more than fits into its two lines. */
 const PREVIEW_LENGTH = 600
 
-export function JobItem({ id, job, facts, actions, error, stack, download }: JobItemProps) {
+export function JobItem({ id, job, summary: facts, actions, error, stack, downloadUrl }: JobItemProps) {
   const [isOpen, setIsOpen] = useState(false)
   const key = job.key ?? (job.keyBase64 === undefined ? null : binaryText(job.keyBase64))
   return (
@@ -48,7 +48,7 @@ export function JobItem({ id, job, facts, actions, error, stack, download }: Job
           <>
             {error && !stack?.includes(error) && <TextBox title="Error" id={id} text={error} />}
             {stack && <TextBox title="Stack" id={id} text={stack} />}
-            <RecordValue record={job} oddPaths={[]} download={download} label={`Value of ${id}`} />
+            <RecordValue record={job} mismatchedPaths={[]} downloadUrl={downloadUrl} label={`Value of ${id}`} />
             <Pairs title="Headers" pairs={(job.headers ?? []).map(headerPair)} />
           </>
         )}

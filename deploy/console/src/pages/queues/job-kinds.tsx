@@ -8,7 +8,7 @@ import {
   openRetry,
   type QueueTarget,
 } from '../../actions/queue-actions.tsx'
-import { addressOf } from '../../api/client.ts'
+import { urlOf } from '../../api/client.ts'
 import { now } from '../../api/connection.ts'
 import { mayDo } from '../../api/session.ts'
 import { durationText } from '../../format/durations.ts'
@@ -18,12 +18,12 @@ import { Age, Time } from '../../parts/basics.tsx'
 import { parseRecordPosition } from '../../records/record-position.ts'
 import { JobItem } from './job-item.tsx'
 
-const DEAD_PREFIX = 'stratalog.dead-letter.'
+const DEAD_LETTER_HEADER_PREFIX = 'stratalog.dead-letter.'
 const PROGRESS_LENGTH_MAX = 200
 
 export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; readonly job: JobEntry }) {
   const { id, state, attempt, putAtMs, retryAtMs, progress } = job
-  const facts = (
+  const summary = (
     <>
       <PutId job={job} />
       <span>
@@ -37,14 +37,16 @@ export function UnfinishedJob({ target, job }: { readonly target: QueueTarget; r
   const actions = mayDo(target.topic, 'read') && (
     <JobButton text="Remove" id={id} onClick={() => openRemoveJob(target, id, state === 'taken')} />
   )
-  const download = downloadOf(target.queue, id)
-  return <JobItem id={id} job={job} facts={facts} actions={actions} error={job.lastError} download={download} />
+  const downloadUrl = downloadUrlOf(target.queue, id)
+  return (
+    <JobItem id={id} job={job} summary={summary} actions={actions} error={job.lastError} downloadUrl={downloadUrl} />
+  )
 }
 
 export function ScheduledJob({ target, job }: { readonly target: QueueTarget; readonly job: DelayedJob }) {
   const { id, runAtMs, everyMs, cron, timeZone, priority, owner } = job
   const isSchedule = everyMs !== null || cron !== null
-  const facts = (
+  const summary = (
     <>
       {everyMs !== null && <span>every {durationText(everyMs)}</span>}
       {cron !== null && (
@@ -64,7 +66,7 @@ export function ScheduledJob({ target, job }: { readonly target: QueueTarget; re
       onClick={() => openCancel(target.queue, id, isSchedule ? 'schedule' : 'delayed job')}
     />
   )
-  return <JobItem id={id} job={job} facts={facts} actions={actions} download={null} />
+  return <JobItem id={id} job={job} summary={summary} actions={actions} downloadUrl={null} />
 }
 
 export function DeadLetter({
@@ -77,15 +79,16 @@ export function DeadLetter({
   readonly job: JobEntry
 }) {
   const { id, putAtMs, headers = [] } = job
-  const text = (name: string): string => headers.findLast(({ key }) => key === DEAD_PREFIX + name)?.value ?? ''
-  const facts = (
+  const deadLetterHeader = (name: string): string =>
+    headers.findLast(({ key }) => key === DEAD_LETTER_HEADER_PREFIX + name)?.value ?? ''
+  const summary = (
     <>
       <PutId job={job} />
       <span>
         failed <Age atMs={putAtMs} /> ago
       </span>
-      {text('attempts') !== '' && <span>{counted(Number(text('attempts')), 'attempt')}</span>}
-      {text('group') !== '' && <span>group {visibleText(text('group'))}</span>}
+      {deadLetterHeader('attempts') !== '' && <span>{counted(Number(deadLetterHeader('attempts')), 'attempt')}</span>}
+      {deadLetterHeader('group') !== '' && <span>group {visibleText(deadLetterHeader('group'))}</span>}
     </>
   )
   const actions = mayDo(deadTopic, 'read') && (
@@ -97,12 +100,12 @@ export function DeadLetter({
   return (
     <JobItem
       id={id}
-      job={{ ...job, headers: headers.filter(({ key }) => !key.startsWith(DEAD_PREFIX)) }}
-      facts={facts}
+      job={{ ...job, headers: headers.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX)) }}
+      summary={summary}
       actions={actions}
-      error={[text('error'), text('message')].filter((part) => part !== '').join(': ')}
-      stack={text('stack')}
-      download={downloadOf(deadTopicOf(queue), id)}
+      error={[deadLetterHeader('error'), deadLetterHeader('message')].filter((part) => part !== '').join(': ')}
+      stack={deadLetterHeader('stack')}
+      downloadUrl={downloadUrlOf(deadTopicOf(queue), id)}
     />
   )
 }
@@ -133,15 +136,15 @@ function PutId({ job: { putId } }: { readonly job: JobEntry }) {
 }
 
 function Due({ label, atMs }: { readonly label: string; readonly atMs: number }) {
-  const leftMs = Math.ceil((atMs - now()) / 1000) * 1000
+  const remainingMs = Math.ceil((atMs - now()) / 1000) * 1000
   return (
     <span>
-      {label} <Time atMs={atMs} /> ({leftMs > 0 ? `in ${durationText(leftMs)}` : 'now'})
+      {label} <Time atMs={atMs} /> ({remainingMs > 0 ? `in ${durationText(remainingMs)}` : 'now'})
     </span>
   )
 }
 
-/** A number from 0 to 100 is a percentage, as in BullMQ. */
+/** Shows a job's progress. A number from 0 to 100 is shown as a percentage, as in BullMQ. */
 function Progress({ id, progress }: { readonly id: string; readonly progress: unknown }) {
   if (typeof progress === 'number' && progress >= 0 && progress <= 100) {
     return (
@@ -158,7 +161,7 @@ function Progress({ id, progress }: { readonly id: string; readonly progress: un
   )
 }
 
-function downloadOf(topic: string, id: string): string | null {
-  const place = parseRecordPosition(id)
-  return place === null ? null : addressOf('downloadValue', { topic, ...place })
+function downloadUrlOf(topic: string, id: string): string | null {
+  const position = parseRecordPosition(id)
+  return position === null ? null : urlOf('downloadValue', { topic, ...position })
 }

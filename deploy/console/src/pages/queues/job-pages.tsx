@@ -16,7 +16,7 @@ const PAGE_SIZE = 20
 /** How many pages to request in a row while they are empty. The broker returns an empty page at its scan limit. */
 const EMPTY_PAGES_MAX = 10
 /** Pages with more characters than this are refreshed less often. */
-const LARGE_LENGTH = 256 * 1024
+const LARGE_PAGE_CHARS = 256 * 1024
 
 export function JobPages<Job extends JobContent>({
   name,
@@ -32,7 +32,7 @@ export function JobPages<Job extends JobContent>({
 }) {
   const [tokens, setTokens] = useState<readonly string[]>([])
   const token = tokens.at(-1) ?? ''
-  const source = useSource(`${name} ${token}`, () => loadFilled(load, token), intervalOf)
+  const source = useSource(`${name} ${token}`, () => loadNonEmptyPage(load, token), pollIntervalMsOf)
   return (
     <Section source={source} rows={4}>
       {({ jobs, nextPageToken }) => {
@@ -62,7 +62,7 @@ export function JobPages<Job extends JobContent>({
   )
 }
 
-async function loadFilled<Job>(load: LoadPage<Job>, pageToken: string): Promise<Page<Job>> {
+async function loadNonEmptyPage<Job>(load: LoadPage<Job>, pageToken: string): Promise<Page<Job>> {
   let page = await load({ count: PAGE_SIZE, pageToken })
   for (let count = 1; page.jobs.length === 0 && page.nextPageToken !== null && count < EMPTY_PAGES_MAX; count++) {
     page = await load({ count: PAGE_SIZE, pageToken: page.nextPageToken })
@@ -70,7 +70,7 @@ async function loadFilled<Job>(load: LoadPage<Job>, pageToken: string): Promise<
   return page
 }
 
-function intervalOf({ jobs }: Page<JobContent>): number {
+function pollIntervalMsOf({ jobs }: Page<JobContent>): number {
   const length = jobs.reduce((sum, { value, valueBase64 }) => sum + (value ?? valueBase64 ?? '').length, 0)
-  return length > LARGE_LENGTH ? 30_000 : 5000
+  return length > LARGE_PAGE_CHARS ? 30_000 : 5000
 }

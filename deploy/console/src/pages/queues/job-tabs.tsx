@@ -9,7 +9,7 @@ import { useSource } from '../../api/source.ts'
 import { replaceQuery, route } from '../../frame/router.ts'
 import { SectionHead } from '../../parts/basics.tsx'
 import { ErrorMessage, Section } from '../../parts/section.tsx'
-import { Shell } from '../../parts/shell.tsx'
+import { CliCommand } from '../../parts/shell.tsx'
 import { DeadLetter, ScheduledJob, UnfinishedJob } from './job-kinds.tsx'
 import { JobPages } from './job-pages.tsx'
 
@@ -21,22 +21,22 @@ const EMPTY_TEXTS = {
 
 export function Jobs({ target, state }: { readonly target: QueueTarget; readonly state: JobEntry['state'] }) {
   const { queue, group } = target
-  const item = (job: JobEntry) => <UnfinishedJob key={job.id} target={target} job={job} />
+  const renderJob = (job: JobEntry) => <UnfinishedJob key={job.id} target={target} job={job} />
   const empty = (
     <>
       <p>{EMPTY_TEXTS[state]}</p>
-      {state === 'ready' && <Shell words={['queue', 'put', queue, 'JOB']} />}
+      {state === 'ready' && <CliCommand words={['queue', 'put', queue, 'JOB']} />}
     </>
   )
   return (
-    <Lookup target={target} item={item}>
+    <Lookup target={target} renderJob={renderJob}>
       <h2 class="sr">Jobs</h2>
       <JobPages
         name={`jobs ${queue} ${state} ${group}`}
         load={(page) => callApi('listJobs', { queue, group, state, ...page })}
         empty={empty}
       >
-        {item}
+        {renderJob}
       </JobPages>
     </Lookup>
   )
@@ -45,7 +45,7 @@ export function Jobs({ target, state }: { readonly target: QueueTarget; readonly
 export function Scheduled({ target }: { readonly target: QueueTarget }) {
   const { queue } = target
   return (
-    <Lookup target={target} item={(job) => <UnfinishedJob target={target} job={job} />}>
+    <Lookup target={target} renderJob={(job) => <UnfinishedJob target={target} job={job} />}>
       <SectionHead title="Schedules" />
       <JobPages
         name={`schedules ${queue}`}
@@ -68,23 +68,31 @@ export function Scheduled({ target }: { readonly target: QueueTarget }) {
 
 /** Lists the dead letters of all groups. */
 export function DeadLetters({ target, count }: { readonly target: QueueTarget; readonly count: number }) {
-  const name = deadTopicOf(target.queue)
-  const deadTopic = useSource(`queue topic ${name}`, () => callApi('describeTopic', { topic: name }), 0).data.value
-  const item = (job: JobEntry) => <DeadLetter key={job.id} target={target} deadTopic={deadTopic} job={job} />
-  const retryAll = count > 0 && mayDo(deadTopic, 'read') && mayDo(target.topic, 'write') && (
+  const deadTopicName = deadTopicOf(target.queue)
+  const deadTopic = useSource(
+    `queue topic ${deadTopicName}`,
+    () => callApi('describeTopic', { topic: deadTopicName }),
+    0,
+  ).data.value
+  const renderJob = (job: JobEntry) => <DeadLetter key={job.id} target={target} deadTopic={deadTopic} job={job} />
+  const retryAllButton = count > 0 && mayDo(deadTopic, 'read') && mayDo(target.topic, 'write') && (
     <button type="button" onClick={() => openRetryAll(target.queue, count)}>
       Retry all…
     </button>
   )
   return (
-    <Lookup target={{ queue: name, group: name, topic: deadTopic }} item={item} tools={retryAll}>
+    <Lookup
+      target={{ queue: deadTopicName, group: deadTopicName, topic: deadTopic }}
+      renderJob={renderJob}
+      tools={retryAllButton}
+    >
       <h2 class="sr">Dead letters</h2>
       <JobPages
-        name={`dead ${name}`}
-        load={(page) => callApi('listJobs', { queue: name, ...page })}
+        name={`dead ${deadTopicName}`}
+        load={(page) => callApi('listJobs', { queue: deadTopicName, ...page })}
         empty="No dead letters."
       >
-        {item}
+        {renderJob}
       </JobPages>
     </Lookup>
   )
@@ -92,13 +100,13 @@ export function DeadLetters({ target, count }: { readonly target: QueueTarget; r
 
 interface LookupProps {
   readonly target: QueueTarget
-  readonly item: (job: JobEntry) => ComponentChildren
+  readonly renderJob: (job: JobEntry) => ComponentChildren
 }
 
 /** Renders its children, or the job whose id is in the URL. */
 function Lookup({
   target,
-  item,
+  renderJob,
   tools,
   children,
 }: LookupProps & { readonly tools?: ComponentChildren; readonly children: ComponentChildren }) {
@@ -129,12 +137,12 @@ function Lookup({
         <span class="grow" />
         {tools}
       </form>
-      {id === '' ? children : <Found target={target} item={item} id={id} />}
+      {id === '' ? children : <LookupResult target={target} renderJob={renderJob} id={id} />}
     </>
   )
 }
 
-function Found({ target, item, id }: LookupProps & { readonly id: string }) {
+function LookupResult({ target, renderJob, id }: LookupProps & { readonly id: string }) {
   const { queue, group } = target
   const source = useSource<FoundJob>(`job ${JSON.stringify([queue, group, id])}`, () =>
     callApi('getJob', { queue, group, id }),
@@ -148,7 +156,7 @@ function Found({ target, item, id }: LookupProps & { readonly id: string }) {
         <>
           <h2 class="sr">Job</h2>
           <ol class="jobs">
-            {job !== undefined && item(job)}
+            {job !== undefined && renderJob(job)}
             {delayed !== undefined && <ScheduledJob target={target} job={delayed} />}
           </ol>
         </>

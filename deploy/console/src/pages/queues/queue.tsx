@@ -4,9 +4,9 @@ import { openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
 import { callApi } from '../../api/client.ts'
 import { mayDo } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
-import { counted, whole } from '../../format/numbers.ts'
-import { go, route, to, toQueue, toTopic } from '../../frame/router.ts'
-import { Age, PageHead, Verdict } from '../../parts/basics.tsx'
+import { counted, integerText } from '../../format/numbers.ts'
+import { navigate, pageUrl, route, toQueue, toTopic } from '../../frame/router.ts'
+import { Age, PageHead, StatusMessage } from '../../parts/basics.tsx'
 import { ErrorMessage, Placeholder, Section } from '../../parts/section.tsx'
 import { Controls } from './controls.tsx'
 import { DeadLetters, Jobs, Scheduled } from './job-tabs.tsx'
@@ -41,7 +41,7 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
   const target: QueueTarget = { queue, group, topic }
   return (
     <>
-      <PageHead title={queue} above={<a href={to(['queues'])}>Queues</a>}>
+      <PageHead title={queue} breadcrumb={<a href={pageUrl(['queues'])}>Queues</a>}>
         {topic !== null && state !== null && <QueueSummaryLine state={state} summary={summary} />}
         <span class="grow" />
         <GroupChoice target={target} tab={tab} summary={summary} />
@@ -58,7 +58,9 @@ export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab
           {(data) => (
             <>
               {data.controls.paused && (
-                <Verdict tone="warn">Paused: the workers of {group} receive no jobs. Jobs can still be put.</Verdict>
+                <StatusMessage tone="warn">
+                  Paused: the workers of {group} receive no jobs. Jobs can still be put.
+                </StatusMessage>
               )}
               <Tabs state={data} tab={tab} />
               <Tab key={`${group} ${tab}`} target={target} state={data} tab={tab} />
@@ -109,7 +111,7 @@ function GroupChoice({
   return (
     <label class="group-choice">
       Group{' '}
-      <select value={group} onChange={(event) => go(toQueue(queue, event.currentTarget.value, tab))}>
+      <select value={group} onChange={(event) => navigate(toQueue(queue, event.currentTarget.value, tab))}>
         {groups.map((name) => (
           <option key={name} value={name}>
             {name}
@@ -129,7 +131,7 @@ function Tabs({ state, tab }: { readonly state: QueueState; readonly tab: string
           <a key={path} href={toQueue(state.queue, state.group, path)} aria-current={path === tab ? 'page' : undefined}>
             {name}{' '}
             {count !== null && (
-              <span class={path === 'dead' && count > 0 ? 'count warn' : 'count'}>{whole(count)}</span>
+              <span class={path === 'dead' && count > 0 ? 'count warn' : 'count'}>{integerText(count)}</span>
             )}
           </a>
         )

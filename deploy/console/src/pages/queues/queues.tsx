@@ -2,19 +2,19 @@
 import type { QueueGroupSummary, QueueList, QueueSummary } from '@stratalog/proto/http-api'
 import { callApi } from '../../api/client.ts'
 import { useSource } from '../../api/source.ts'
-import { counted, UNKNOWN, whole } from '../../format/numbers.ts'
+import { counted, integerText, UNKNOWN } from '../../format/numbers.ts'
 import { replaceQuery, toQueue } from '../../frame/router.ts'
-import { Age, Mark, PageHead } from '../../parts/basics.tsx'
+import { Age, PageHead, SeverityMark } from '../../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../../parts/filter-input.tsx'
 import { LongTable } from '../../parts/long-table.tsx'
 import { ErrorList, Section } from '../../parts/section.tsx'
-import { Shell } from '../../parts/shell.tsx'
+import { CliCommand } from '../../parts/shell.tsx'
 
 interface Row {
   readonly summary: QueueSummary
   /** Null if the user may describe none of the queue's groups. */
   readonly group: QueueGroupSummary | null
-  /** The first row of a queue shows the counts that its groups share. */
+  /** Whether this is the queue's first row, which shows the counts that all its groups share. */
   readonly isFirst: boolean
 }
 
@@ -38,7 +38,8 @@ export function Queues() {
       <PageHead title="Queues">
         {queues.length > 0 && (
           <p class="sum">
-            {counted(queues.length, 'queue')}, {failingCount === 0 ? 'none' : whole(failingCount)} with dead letters
+            {counted(queues.length, 'queue')}, {failingCount === 0 ? 'none' : integerText(failingCount)} with dead
+            letters
           </p>
         )}
       </PageHead>
@@ -54,7 +55,7 @@ function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList
     return (
       <div class="empty">
         <p>No queues yet. The first job creates one:</p>
-        <Shell words={['queue', 'put', 'NAME', 'JOB']} />
+        <CliCommand words={['queue', 'put', 'NAME', 'JOB']} />
       </div>
     )
   }
@@ -92,10 +93,10 @@ function FilteredQueues({ list: { queues, errors } }: { readonly list: QueueList
 
 function cellsOf({ summary: { queue, scheduledCount, deadCount }, group, isFirst }: Row) {
   const name = group?.group ?? queue
-  const count = (value: number | null | undefined, tab: string | null) => {
+  const countCell = (value: number | null | undefined, tab: string | null) => {
     if (typeof value !== 'number') return UNKNOWN
     if (value === 0) return <span class="dim">0</span>
-    return tab === null ? whole(value) : <a href={toQueue(queue, name, tab)}>{whole(value)}</a>
+    return tab === null ? integerText(value) : <a href={toQueue(queue, name, tab)}>{integerText(value)}</a>
   }
   return [
     <>
@@ -105,17 +106,17 @@ function cellsOf({ summary: { queue, scheduledCount, deadCount }, group, isFirst
       </a>
       {group?.paused && <span class="tag">paused</span>}
     </>,
-    count(group?.readyCount, ''),
-    count(group?.takenCount, 'taken'),
-    count(group?.delayedCount, 'retrying'),
-    isFirst && count(scheduledCount, 'scheduled'),
+    countCell(group?.readyCount, ''),
+    countCell(group?.takenCount, 'taken'),
+    countCell(group?.delayedCount, 'retrying'),
+    isFirst && countCell(scheduledCount, 'scheduled'),
     isFirst && (
       <>
-        {(deadCount ?? 0) > 0 && <Mark tone="warn" />}
-        {count(deadCount, 'dead')}
+        {(deadCount ?? 0) > 0 && <SeverityMark tone="warn" />}
+        {countCell(deadCount, 'dead')}
       </>
     ),
     <Age atMs={group?.oldestAtMs} />,
-    count(group?.waitingWorkerCount, null),
+    countCell(group?.waitingWorkerCount, null),
   ]
 }

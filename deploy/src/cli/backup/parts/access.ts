@@ -3,7 +3,7 @@ import { type Client, isStratalogError, StratalogError } from '@stratalog/client
 import { AdminService, counted, nameOfCode, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
 import { usageError } from '../../command-error.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
-import { listed } from '../backup-summary.ts'
+import { formatNames } from '../backup-summary.ts'
 import { type BackupCredential, usersFileName } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
@@ -48,7 +48,7 @@ function base64(bytes: Uint8Array | null | undefined): string {
   return Buffer.from(bytes ?? []).toString('base64')
 }
 
-/** Errors: CLUSTER_AUTHORIZATION_FAILED and others of the cluster. */
+/** Errors: CLUSTER_AUTHORIZATION_FAILED and other cluster errors. */
 export async function restoreAccess(run: RestoreRun): Promise<void> {
   const { client, store, plan, options } = run
   if (plan.access === null) return
@@ -59,13 +59,13 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
     for await (const line of store.readLines(users)) lines.push(line)
   })
   const { security } = client.admin
-  const known = new Set((await security.listUsers([], { signal })).map(({ name }) => name))
+  const existingUsers = new Set((await security.listUsers([], { signal })).map(({ name }) => name))
   const credentials = new Map<string, BackupCredential[]>()
   for (const credential of JSON.parse(lines.join('') || '[]') as BackupCredential[]) {
     credentials.set(credential.user, [...(credentials.get(credential.user) ?? []), credential])
   }
   for (const [user, each] of credentials) {
-    if (known.has(user)) continue
+    if (existingUsers.has(user)) continue
     await client.call(AdminService.setPassword, { user, verifiers: each.map(verifierOf) }, { signal })
   }
   for (let at = 0; at < acls.length; at += ACLS_PER_REQUEST) {
@@ -78,13 +78,13 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
     const set = Object.fromEntries(Object.entries(saved).filter(([key]) => !Object.hasOwn(existingQuotas, key)))
     if (Object.keys(set).length > 0) await security.setQuotas(entity, { set }, { signal })
   }
-  const keptUsers = [...credentials.keys()].filter((user) => known.has(user))
+  const keptUsers = [...credentials.keys()].filter((user) => existingUsers.has(user))
   const userCount = credentials.size - keptUsers.length
   run.access = { userCount, keptUsers, aclCount: acls.length, quotaCount: quotas.length }
   if (keptUsers.length === 0) return
   options.onWarning({
     code: 'USERS_KEPT',
-    message: `kept the existing password of ${counted(keptUsers.length, 'user')}: ${listed(keptUsers)}`,
+    message: `kept the existing password of ${counted(keptUsers.length, 'user')}: ${formatNames(keptUsers)}`,
     hint: 'change a password with `stratalog user add NAME --replace`',
   })
 }

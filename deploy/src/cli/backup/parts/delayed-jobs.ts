@@ -16,7 +16,7 @@ import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrentl
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
-import { withinQuota } from '../within-quota.ts'
+import { retryWhileThrottled } from '../within-quota.ts'
 
 type JobMessage = stratalog.v1.StoredDelayedJob.$Properties
 
@@ -25,13 +25,13 @@ const PAGE_JOBS_MAX = 1000
 const PAGE_CHARS_MAX = 1024 * 1024
 
 export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise<void> {
-  // The group export has just failed. Delayed jobs are stored by the same coordinators, so they are skipped too.
+  // Skip delayed jobs if the group export has failed, because the same coordinators store them.
   if (pass.groups === null) return
   const topics = await listChosenTopics(run)
   // A due job that its queue rejects moves to the dead-letter topic. Read those topics last, so that it is not missed.
-  const isDead = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
+  const isDeadLetterTopic = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
   try {
-    for (const round of [topics.filter((topic) => !isDead(topic)), topics.filter(isDead)]) {
+    for (const round of [topics.filter((topic) => !isDeadLetterTopic(topic)), topics.filter(isDeadLetterTopic)]) {
       await forEachConcurrently(round, REQUESTS_IN_FLIGHT, (topic) => saveQueue(run, pass, topic))
     }
   } catch (error) {
@@ -60,7 +60,10 @@ async function exportJobs(
 ): Promise<DelayedJobsFile | null> {
   const { signal } = options
   const pageAfter = (afterId: string): Promise<stratalog.v1.ExportDelayedJobsResponse> =>
-    withinQuota(() => client.call(BackupService.exportDelayedJobs, { queue: name, afterId }, { signal }), signal)
+    retryWhileThrottled(
+      () => client.call(BackupService.exportDelayedJobs, { queue: name, afterId }, { signal }),
+      signal,
+    )
   const first = await pageAfter('')
   if (first.jobs.length === 0) return null
   const counts = { delayedJobCount: 0, scheduleCount: 0 }
@@ -124,7 +127,7 @@ function importPage(
   const replacesWaiting = !presentEnds.has(queue)
   const request = { queue, importId, firstIndex, replacesWaiting, jobs }
   const { signal } = options
-  return withinQuota(() => client.call(BackupService.importDelayedJobs, request, { signal }), signal)
+  return retryWhileThrottled(() => client.call(BackupService.importDelayedJobs, request, { signal }), signal)
 }
 
 function savedJob(message: JobMessage): BackupJob {

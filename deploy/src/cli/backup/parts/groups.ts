@@ -4,7 +4,7 @@
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { BackupService, stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, listChosenTopics, nonFatalError } from '../backup-run.ts'
-import { listed } from '../backup-summary.ts'
+import { formatNames } from '../backup-summary.ts'
 import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
 import {
   type BackupGroup,
@@ -18,7 +18,8 @@ import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
 const v1 = stratalog.v1
 
 /**
- * The longest time that one export request waits for open transactions. It only has to cover commit marker delivery.
+ * The longest time that one export request waits for open transactions. It only has to be long enough for commit
+ * markers to arrive.
  */
 const TRANSACTION_WAIT_MS_MAX = 2000
 
@@ -36,7 +37,7 @@ export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void
     })
   } catch (error) {
     const cause = nonFatalError(error)
-    // A topic that the options name does not exist.
+    // This error is fatal, because it means that a topic named in the options does not exist.
     if (cause.code === 'UNKNOWN_TOPIC_OR_PARTITION') throw cause
     const text = `groups and delayed jobs could not be read: ${cause.message}`
     pass.fail(new StratalogError(cause.code, text, { cause }), null)
@@ -46,12 +47,12 @@ export async function saveGroups(run: BackupRun, pass: BackupPass): Promise<void
 async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<string, BackupGroup>> {
   const { client, options } = run
   const transactionWaitMs = Math.min(options.transactionWaitMs, TRANSACTION_WAIT_MS_MAX)
-  const call = { signal: options.signal, timeoutMs: client.options.requestTimeoutMs + transactionWaitMs }
+  const callOptions = { signal: options.signal, timeoutMs: client.options.requestTimeoutMs + transactionWaitMs }
   const entries: stratalog.v1.GroupStateEntry.$Properties[] = []
   const denied = new Set<string>()
   for (let cursor: stratalog.v1.GroupCursor.$Properties | null | undefined = {}; cursor; ) {
     const request: stratalog.v1.ExportGroupsRequest.$Properties = { cursor, transactionWaitMs }
-    const page = await client.call(BackupService.exportGroups, request, call)
+    const page = await client.call(BackupService.exportGroups, request, callOptions)
     for (const entry of page.entries) entries.push(entry)
     for (const groupId of page.deniedGroups) denied.add(groupId)
     cursor = page.next
@@ -69,7 +70,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   pass.omissions.push({
     code: 'NOT_AUTHORIZED',
     topicId: null,
-    message: `the state or the settings of these groups were not saved: ${listed([...denied])}`,
+    message: `the state or the settings of these groups were not saved: ${formatNames([...denied])}`,
     hint: 'grant Describe and DescribeConfigs on the groups',
   })
   return withSavedState(run, groups, denied)

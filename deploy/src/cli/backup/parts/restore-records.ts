@@ -26,7 +26,7 @@ const LEADER_POLL_INTERVAL_MS = 200
 /** Maximum attempts to restore a topic whose partitions change leaders during the restore. */
 const ATTEMPTS_MAX = 5
 
-/** Errors: TOPIC_ALREADY_EXISTS; those of the cluster. */
+/** Errors: TOPIC_ALREADY_EXISTS; cluster errors. */
 export async function restoreRecords(run: RestoreRun, directory: BackupDirectory): Promise<void> {
   const { client, plan, options, targets } = run
   const { signal } = options
@@ -44,10 +44,10 @@ export async function restoreRecords(run: RestoreRun, directory: BackupDirectory
       (topic) => configs.apply(topic),
     )
     await waitForPreferredLeaders(client, [...targets.keys()], signal)
-    const work = topics.flatMap((topic) => partitionsOf(run, context, topic))
-    const conflicts = await restoreAll(run, work)
+    const tasks = topics.flatMap((topic) => partitionTasksOf(run, context, topic))
+    const conflicts = await restoreAll(run, tasks)
     for (const [topic, error] of conflicts) {
-      const topicTasks = work.filter((each) => each.topic === topic)
+      const topicTasks = tasks.filter((each) => each.topic === topic)
       const mayRepeat =
         attempt < ATTEMPTS_MAX && !run.presentEnds.has(topic.name) && (await haveOnlyBackupRecords(topicTasks))
       if (!mayRepeat) throw error
@@ -86,7 +86,7 @@ interface PartitionTask {
   readonly trim: () => Promise<void>
 }
 
-function partitionsOf(
+function partitionTasksOf(
   { targets, presentEnds }: RestoreRun,
   context: RestoreContext,
   topic: PlannedTopic,
@@ -107,9 +107,12 @@ function partitionsOf(
 }
 
 /** @returns the topics that have conflicting data at an offset that the backup needs, with the error. */
-async function restoreAll(run: RestoreRun, work: readonly PartitionTask[]): Promise<Map<PlannedTopic, StratalogError>> {
+async function restoreAll(
+  run: RestoreRun,
+  tasks: readonly PartitionTask[],
+): Promise<Map<PlannedTopic, StratalogError>> {
   const conflicts = new Map<PlannedTopic, StratalogError>()
-  await forEachConcurrently(work, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
+  await forEachConcurrently(tasks, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
     if (conflicts.has(topic)) return
     try {
       await restore.run(planned.endOffset)
@@ -124,12 +127,12 @@ async function restoreAll(run: RestoreRun, work: readonly PartitionTask[]): Prom
 }
 
 /** Whether the only conflicts are the log's own control entries, so that deleting the topic loses nothing. */
-async function haveOnlyBackupRecords(work: readonly PartitionTask[]): Promise<boolean> {
-  for (const { restore } of work) if (!(await restore.hasOnlyBackupRecords())) return false
+async function haveOnlyBackupRecords(tasks: readonly PartitionTask[]): Promise<boolean> {
+  for (const { restore } of tasks) if (!(await restore.hasOnlyBackupRecords())) return false
   return true
 }
 
-/** Errors: INCOMPLETE if brokers have failed since the creation was validated; those of the cluster. */
+/** Errors: INCOMPLETE if brokers have failed since the creation was validated; cluster errors. */
 async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicMetadata> {
   try {
     return await run.client.admin.createTopic(newTopicOf(run, topic), { signal: run.options.signal })

@@ -17,7 +17,7 @@ import {
   type BackupPartition,
   type BackupTopic,
   effectiveConfig,
-  firstOpenOffset,
+  firstUnfinishedOffset,
   newPartition,
 } from '../manifest.ts'
 import { backUpPartition } from '../partition-backup.ts'
@@ -40,7 +40,7 @@ interface PartitionTask extends SavedPartition {
   readonly formerStartOffset: number
 }
 
-/** Keeps the records read before an error. Throws only fatal errors. */
+/** Copies the new records of the chosen topics. Throws only fatal errors, and keeps the records read until then. */
 export async function saveRecords(run: BackupRun, pass: BackupPass, directory: BackupDirectory): Promise<void> {
   const chosen = await listChosenTopics(run)
   for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
@@ -48,18 +48,18 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
   run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen) }
   const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
   await forEachConcurrently(topics, REQUESTS_IN_FLIGHT, (topic) => saveTopicConfigs(run, pass, topic))
-  const work = await planWork(run, pass, topics)
-  const offsetCount = work.reduce((sum, { partition, end }) => sum + Math.max(0, end - partition.endOffset), 0)
+  const tasks = await planTasks(run, pass, topics)
+  const offsetCount = tasks.reduce((sum, { partition, end }) => sum + Math.max(0, end - partition.endOffset), 0)
   run.progress = {
     ...run.progress,
     offsetCount,
     doneOffsetCount: 0,
-    partitionCount: work.length,
+    partitionCount: tasks.length,
     donePartitionCount: 0,
   }
   const context = copyContext(run, directory)
   try {
-    await forEachConcurrently(work, run.options.parallelism, async (each) => {
+    await forEachConcurrently(tasks, run.options.parallelism, async (each) => {
       await copyPartition(context, pass, each)
       addProgress(run, { donePartitionCount: 1 })
     })
@@ -67,14 +67,14 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, directory: B
     if (!isStratalogError(error, 'OUTPUT_FAILED')) directory.save(run.manifest)
     throw error
   }
-  await advanceToLogStarts(run, pass, work)
+  await advanceToLogStarts(run, pass, tasks)
 }
 
 /** Advances committed offsets to the log start where no record lies in between; see resumed-offsets.ts. */
-async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readonly PartitionTask[]): Promise<void> {
+async function advanceToLogStarts(run: BackupRun, pass: BackupPass, tasks: readonly PartitionTask[]): Promise<void> {
   if (pass.groups === null) return
   const starts = new Map(
-    work.map(({ topic, partition }) => [`${topic.topicId}/${partition.partition}`, partition.logStartOffset]),
+    tasks.map(({ topic, partition }) => [`${topic.topicId}/${partition.partition}`, partition.logStartOffset]),
   )
   const groups = new Map(pass.groups)
   await forEachConcurrently([...groups.values()], REQUESTS_IN_FLIGHT, async (group) => {
@@ -119,8 +119,8 @@ function addProgress(run: BackupRun, added: Partial<BackupProgress>): void {
   run.options.onProgress(run.progress)
 }
 
-async function copyPartition(context: CopyContext, pass: BackupPass, work: PartitionTask): Promise<void> {
-  const { topic, partition, end } = work
+async function copyPartition(context: CopyContext, pass: BackupPass, task: PartitionTask): Promise<void> {
+  const { topic, partition, end } = task
   const { topicId } = topic
   const name = `${topic.name}-${partition.partition}`
   const deletesDoneJobs = effectiveConfig(topic, 'queue.done.jobs') === 'delete'
@@ -139,7 +139,7 @@ async function copyPartition(context: CopyContext, pass: BackupPass, work: Parti
     else pass.fail(cause, topicId)
     return
   }
-  if (deletesDoneJobs && hasLostOpenJobs(pass, work)) {
+  if (deletesDoneJobs && hasLostUnfinishedJobs(pass, task)) {
     pass.needsAnotherPass = true
     const message = `jobs of ${name} were finished and deleted during the run, so their results or dead letters may be missing`
     pass.omissions.push({
@@ -155,12 +155,15 @@ async function copyPartition(context: CopyContext, pass: BackupPass, work: Parti
  * Whether the queue has deleted jobs that were still unfinished when the group progress was read. Records that those
  * jobs produced may lie beyond the saved end offsets, and so be missing from the backup.
  */
-function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStartOffset }: PartitionTask): boolean {
+function hasLostUnfinishedJobs(
+  { groups }: BackupPass,
+  { topic, partition, formerStartOffset }: PartitionTask,
+): boolean {
   if (groups === null || partition.logStartOffset <= formerStartOffset) return false
   const firstOpenOffsets = [...groups.values()]
     .flatMap(({ queues }) => queues)
     .filter((progress) => progress.topicId === topic.topicId && progress.partition === partition.partition)
-    .map(firstOpenOffset)
+    .map(firstUnfinishedOffset)
   return firstOpenOffsets.length === 0 || firstOpenOffsets.some((offset) => offset < partition.logStartOffset)
 }
 
@@ -227,14 +230,14 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
  * acknowledged ones. So this polls until each last stable offset reaches the high watermark seen at the start of the
  * call, or until `transactionWaitMs` has passed.
  */
-async function planWork(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<PartitionTask[]> {
+async function planTasks(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<PartitionTask[]> {
   const { signal, transactionWaitMs } = run.options
   const saved = topics.flatMap((topic) => topic.partitions.map((partition) => ({ topic, partition })))
-  const first = await readEnds(run, saved)
+  const initialEnds = await readEnds(run, saved)
   const isBlockedByTransaction = ({ lastStableOffset }: OffsetAnswer, index: number): boolean =>
-    lastStableOffset !== undefined && lastStableOffset < first[index]!.highWatermark
+    lastStableOffset !== undefined && lastStableOffset < initialEnds[index]!.highWatermark
   const deadlineMs = performance.now() + transactionWaitMs
-  let ends = first
+  let ends = initialEnds
   while (ends.some(isBlockedByTransaction) && performance.now() < deadlineMs) {
     await delay(TRANSACTION_POLL_MS, signal)
     ends = await readEnds(run, saved)

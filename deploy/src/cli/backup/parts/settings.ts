@@ -5,7 +5,7 @@
 import { type Client, isStratalogError } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
-import { listed } from '../backup-summary.ts'
+import { formatNames } from '../backup-summary.ts'
 import type { BackupSettings } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
@@ -60,7 +60,7 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
       }
     }
     if (skipped.length === 0) return
-    const message = `dynamic settings were not restored: ${listed(skipped)}`
+    const message = `dynamic settings were not restored: ${formatNames(skipped)}`
     options.onWarning({ code: 'SETTINGS_SKIPPED', message, hint: 'set those you need with `stratalog broker config`' })
   })
 }

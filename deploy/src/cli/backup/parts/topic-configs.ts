@@ -1,6 +1,6 @@
 /** Saves and restores the settings of topics, both their own and those that they inherit from the brokers. */
 import { type BackupPass, type BackupRun, isTopicDeleted, nonFatalError } from '../backup-run.ts'
-import { listed } from '../backup-summary.ts'
+import { formatNames } from '../backup-summary.ts'
 import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
@@ -41,6 +41,7 @@ export class TopicConfigRestore {
   readonly #run: RestoreRun
   /** The names of the topics on which each `key=value` was pinned. */
   readonly #pinned = new Map<string, Set<string>>()
+  /** Descriptions of the settings in which an existing topic keeps its own value instead of the backup's. */
   readonly #kept = new Set<string>()
 
   constructor(run: RestoreRun) {
@@ -78,12 +79,12 @@ export class TopicConfigRestore {
     for (const [setting, topics] of this.#pinned) {
       onWarning({
         code: 'SETTING_PINNED',
-        message: `${setting} is now a setting of ${listed([...topics])}, because this cluster has a different default`,
+        message: `${setting} is now a setting of ${formatNames([...topics])}, because this cluster has a different default`,
         hint: 'to inherit the default, unset it with `stratalog topic alter`',
       })
     }
     if (this.#kept.size === 0) return
-    const message = `topics that existed keep their own settings: ${listed([...this.#kept])}`
+    const message = `topics that existed keep their own settings: ${formatNames([...this.#kept])}`
     onWarning({ code: 'SETTINGS_KEPT', message, hint: 'change them with `stratalog topic alter`' })
   }
 }

@@ -21,11 +21,12 @@ export function commitMonotonic(node: SimNode, commit: Position): void {
 /** A node's log at its commit position matches the committed log. */
 export function committedIsImmutable(ledger: Ledger, node: SimNode, commit: Position): void {
   const point = ledger.committedAt(commit)
-  const own = node.disk.written.termAt(commit)
+  const localTerm = node.disk.written.termAt(commit)
   assertInvariant(
-    point !== undefined && (own === point.term || own === 'compacted'),
+    point !== undefined && (localTerm === point.term || localTerm === 'compacted'),
     'committed-immutable',
-    () => `${node.id} commits ${commit}@${own}, committed there is ${point === undefined ? 'nothing' : point.term}`,
+    () =>
+      `${node.id} commits ${commit}@${localTerm}, committed there is ${point === undefined ? 'nothing' : point.term}`,
   )
 }
 
@@ -47,7 +48,7 @@ export function commitIsHeldByMajority(
   for (const voters of [confState.voters, confState.votersOutgoing]) {
     if (voters.length === 0) continue
     let holders = 0
-    for (const id of voters) if (holds(nodes.get(id), commit, term)) holders++
+    for (const id of voters) if (hasOnDisk(nodes.get(id), commit, term)) holders++
     assertInvariant(
       holders >= majorityOf(voters.length),
       'commit-held-by-majority',
@@ -56,9 +57,9 @@ export function commitIsHeldByMajority(
   }
 }
 
-function holds(node: SimNode | undefined, commit: Position, term: Term): boolean {
-  // A disk that was wiped after acknowledging still counts, because its node never votes again.
+function hasOnDisk(node: SimNode | undefined, commit: Position, term: Term): boolean {
   if (node === undefined) return false
+  // A disk that was wiped after acknowledging still counts, because its node never votes again.
   const { durable } = node.disk
   // Entries that a recovering node has lost also count, because its vote does not count towards a majority.
   if (durable.isRecovering) return true
@@ -73,12 +74,12 @@ export function stateMachineSafety(ledger: Ledger, node: SimNode, app: AppState,
     () => `${node.id} is handed ${batch.from}..${batch.to} to apply, but has only applied up to ${app.position}`,
   )
   for (const entry of batch.entries) {
-    const known = ledger.committedAt(entry.end)?.entry
+    const committedEntry = ledger.committedAt(entry.end)?.entry
     assertInvariant(
-      known?.term === entry.term && known.base === entry.base && known.data === entry.data,
+      committedEntry?.term === entry.term && committedEntry.base === entry.base && committedEntry.data === entry.data,
       'state-machine-safety',
       () =>
-        `${node.id} applies #${entry.data} [${entry.base},${entry.end})@${entry.term}, committed is #${known?.data}`,
+        `${node.id} applies #${entry.data} [${entry.base},${entry.end})@${entry.term}, committed is #${committedEntry?.data}`,
     )
   }
 }
@@ -115,11 +116,11 @@ export function acknowledgedIsKept(ledger: Ledger, node: SimNode, proposal: Pend
 }
 
 /** A read position covers everything that was acknowledged when the read was requested. */
-export function linearizableRead(node: SimNode, position: Position, floor: Position): void {
+export function linearizableRead(node: SimNode, position: Position, minPosition: Position): void {
   assertInvariant(
-    position >= floor,
+    position >= minPosition,
     'linearizable-read',
-    () => `${node.id} serves a read at ${position}, but ${floor} was acknowledged before the read began`,
+    () => `${node.id} serves a read at ${position}, but ${minPosition} was acknowledged before the read began`,
   )
 }
 

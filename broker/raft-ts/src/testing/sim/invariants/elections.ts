@@ -11,11 +11,11 @@ import { assertInvariant } from '../violation.ts'
 
 /** At most one node leads a term. */
 export function oneLeaderPerTerm(ledger: Ledger, node: SimNode, term: Term): void {
-  const known = ledger.leaders.get(term)
+  const knownLeader = ledger.leaders.get(term)
   assertInvariant(
-    known === undefined || known === node.id,
+    knownLeader === undefined || knownLeader === node.id,
     'one-leader-per-term',
-    () => `${known} and ${node.id} lead ${term}`,
+    () => `${knownLeader} and ${node.id} lead ${term}`,
   )
   ledger.leaders.set(term, node.id)
 }
@@ -53,8 +53,8 @@ export function termHasCandidate(ledger: Ledger, node: SimNode, next: HardState)
 
 /** A leader that has not heard from a majority for two election timeouts steps down (dissertation 6.2). */
 export function leaderHearsMajority(node: SimNode, electionTicks: number): void {
-  // The required majority may change between ticks; the new one gets the full timeout too.
-  if (node.ticks - node.configuredAt <= 2 * electionTicks + 2) return
+  // After a membership change, the leader gets the full timeout to hear from a majority of the new voters.
+  if (node.ticks - node.configuredAtTick <= 2 * electionTicks + 2) return
   const { confState } = node.app
   assertInvariant(
     hearsMajority(node, confState.voters, electionTicks) &&
@@ -68,7 +68,7 @@ export function leaderHearsMajority(node: SimNode, electionTicks: number): void 
 export function hearsMajority(node: SimNode, voters: readonly NodeId[], electionTicks: number): boolean {
   let heard = 0
   for (const id of voters) {
-    const at = node.heardAt.get(id)
+    const at = node.lastHeardTicks.get(id)
     if (id === node.id || at === undefined || node.ticks - at <= 2 * electionTicks + 2) heard++
   }
   return voters.length === 0 || heard >= majorityOf(voters.length)
@@ -106,46 +106,46 @@ export function transferTargetIsCaughtUp(node: SimNode, message: Message<number>
 
 /** A leader's log has everything that leaders of earlier terms have committed. */
 export function leaderCompleteness(ledger: Ledger, node: SimNode, term: Term): void {
-  hasCommitted(ledger, node, term, ledger.committedBefore(term))
+  assertHasCommittedLog(ledger, node, term, ledger.committedBefore(term))
 }
 
 /** Entries that a leader commits are already in the logs of the leaders of later terms. */
 export function laterLeadersHaveCommitted(ledger: Ledger, nodes: Iterable<SimNode>, term: Term, end: Position): void {
   for (const node of nodes) {
-    if (node.up && node.leads && node.term > term) hasCommitted(ledger, node, node.term, end)
+    if (node.up && node.isLeader && node.term > term) assertHasCommittedLog(ledger, node, node.term, end)
   }
 }
 
-function hasCommitted(ledger: Ledger, node: SimNode, term: Term, end: Position): void {
+function assertHasCommittedLog(ledger: Ledger, node: SimNode, term: Term, end: Position): void {
   const { written } = node.disk
-  const own = written.termAt(end)
+  const localTerm = written.termAt(end)
   const expected = ledger.committedAt(end)!.term
   assertInvariant(
-    own === expected,
+    localTerm === expected,
     'leader-completeness',
-    () => `${node.id} leads term ${term} without what is committed up to ${end}@${expected}: it has ${own} there`,
+    () => `${node.id} leads term ${term} without what is committed up to ${end}@${expected}: it has ${localTerm} there`,
   )
 }
 
 /** A node votes for at most one candidate per term, even across restarts. */
 export function voteOncePerTerm(ledger: Ledger, voter: NodeId, term: Term, candidate: NodeId): void {
-  const known = ledger.voteOf(voter, term)
+  const earlierVote = ledger.voteOf(voter, term)
   assertInvariant(
-    known === undefined || known === candidate,
+    earlierVote === undefined || earlierVote === candidate,
     'vote-once-per-term',
-    () => `${voter} voted for ${known} and for ${candidate} in term ${term}`,
+    () => `${voter} voted for ${earlierVote} and for ${candidate} in term ${term}`,
   )
-  ledger.noteVote(voter, term, candidate)
+  ledger.recordVote(voter, term, candidate)
 }
 
 /** A vote is on the voter's disk when others learn of it. */
 export function voteIsDurable(node: SimNode, term: Term, candidate: NodeId): void {
   const stored = node.disk.durable.hardState
-  const kept = stored !== null && (stored.term > term || (stored.term === term && stored.vote === candidate))
+  const isDurable = stored !== null && (stored.term > term || (stored.term === term && stored.vote === candidate))
   assertInvariant(
-    kept,
+    isDurable,
     'vote-durable',
-    () => `${node.id} voted for ${candidate} in term ${term}, its disk has ${show(stored)}`,
+    () => `${node.id} voted for ${candidate} in term ${term}, its disk has ${formatHardState(stored)}`,
   )
 }
 
@@ -166,7 +166,7 @@ export function termAndVoteMonotonic(node: SimNode, next: HardState): void {
 }
 
 /** Checks the vote and term that a message reports for its sender. */
-export function votesInMessage(ledger: Ledger, node: SimNode, message: Message<number>): void {
+export function checkVoteResponse(ledger: Ledger, node: SimNode, message: Message<number>): void {
   if (message.type === 'vote-response' && (message.granted || message.provisional === true)) {
     voteOncePerTerm(ledger, node.id, message.term, message.to)
     voteIsDurable(node, message.term, message.to)
@@ -182,6 +182,6 @@ export function preVoteKeepsTerm(node: SimNode, role: string, term: Term, before
   )
 }
 
-function show(state: HardState | null): string {
+function formatHardState(state: HardState | null): string {
   return state === null ? 'nothing' : `term ${state.term}, vote ${state.vote}`
 }

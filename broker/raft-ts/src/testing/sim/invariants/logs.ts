@@ -1,4 +1,4 @@
-/** Invariants of logs: their content, and what a node may claim about its own (Raft §5.3). */
+/** Invariants of logs: their content, and what a node may claim about its own log (Raft §5.3). */
 import type { Entry } from '../../../core/entry.ts'
 import type { Message } from '../../../core/messages.ts'
 import type { PersistRequest } from '../../../core/ready.ts'
@@ -22,12 +22,13 @@ export function logMatching(ledger: Ledger, node: SimNode, entries: readonly Ent
         'log-matching',
         () => `${node.id}: term ${entry.term} follows ${prevTerm}`,
       )
-      ledger.note(entry, prevTerm)
+      ledger.recordEntry(entry, prevTerm)
     } else {
       assertInvariant(
         sameEntry(known.entry, entry) && known.prevTerm === prevTerm,
         'log-matching',
-        () => `${node.id} has ${show(entry)} after term ${prevTerm}, elsewhere ${show(known.entry)}@${known.prevTerm}`,
+        () =>
+          `${node.id} has ${formatEntry(entry)} after term ${prevTerm}, elsewhere ${formatEntry(known.entry)}@${known.prevTerm}`,
       )
     }
     prevTerm = entry.term
@@ -97,14 +98,14 @@ export function promiseIsDurable(
     'promise-durable',
     () => `${node.id} accepts up to ${end}, its disk ends at ${durable.endPosition()}`,
   )
-  if (leader === undefined || !leader.up || !leader.leads || leader.term !== message.term) return
-  const own = durable.termAt(end)
-  const theirs = leader.disk.written.termAt(end)
-  if (typeof own !== 'number' || typeof theirs !== 'number') return
+  if (leader === undefined || !leader.up || !leader.isLeader || leader.term !== message.term) return
+  const localTerm = durable.termAt(end)
+  const leaderTerm = leader.disk.written.termAt(end)
+  if (typeof localTerm !== 'number' || typeof leaderTerm !== 'number') return
   assertInvariant(
-    own === theirs,
+    localTerm === leaderTerm,
     'promise-durable',
-    () => `${node.id} accepts up to ${end}, where its disk has term ${own} and its leader term ${theirs}`,
+    () => `${node.id} accepts up to ${end}, where its disk has term ${localTerm} and its leader term ${leaderTerm}`,
   )
   assertInvariant(
     ledger.committedAt(end) !== undefined || durable.boundaryAtOrBelow(end) === end,
@@ -113,7 +114,8 @@ export function promiseIsDurable(
   )
 }
 
-export function notePromise(node: SimNode, message: Message<number>): void {
+/** Records the highest position that the node has acknowledged to the leader of the message's term. */
+export function recordPromise(node: SimNode, message: Message<number>): void {
   if (message.type !== 'append-accepted') return
   const { term, end } = message
   const { promised } = node
@@ -128,8 +130,12 @@ export function notePromise(node: SimNode, message: Message<number>): void {
 export function promisedIsRecovered(ledger: Ledger, node: SimNode): void {
   const { term, end } = node.promised
   const expected = term === node.term ? end : Math.min(end, ledger.committedEnd)
-  const has = node.disk.durable.endPosition()
-  assertInvariant(has >= expected, 'promise-durable', () => `${node.id} counts as recovered with ${has} of ${expected}`)
+  const durableEnd = node.disk.durable.endPosition()
+  assertInvariant(
+    durableEnd >= expected,
+    'promise-durable',
+    () => `${node.id} counts as recovered with ${durableEnd} of ${expected}`,
+  )
 }
 
 /** For each peer, match <= next <= the end of the leader's log. */
@@ -166,7 +172,7 @@ export function flushedWithinWritten(node: SimNode): void {
 }
 
 /** An append with more than one entry does not exceed the configured message size. */
-export function boundedWindow(node: SimNode, message: Message<number>, maxBytes: number): void {
+export function appendSizeIsBounded(node: SimNode, message: Message<number>, maxBytes: number): void {
   if (message.type !== 'append' || message.entries.length < 2) return
   let bytes = 0
   for (const entry of message.entries) bytes += entry.bytes
@@ -181,6 +187,6 @@ function sameEntry(a: Entry<number>, b: Entry<number>): boolean {
   return a === b || (a.base === b.base && a.kind === b.kind && a.data === b.data && a.bytes === b.bytes)
 }
 
-function show(entry: Entry<number>): string {
+function formatEntry(entry: Entry<number>): string {
   return `${entry.kind} [${entry.base},${entry.end})@${entry.term} #${entry.data}`
 }

@@ -1,6 +1,6 @@
 /**
- * Invariants of membership: all nodes go through the same configurations, and consecutive ones cannot decide
- * independently (dissertation 4.1, 4.3).
+ * Invariants of membership: all nodes go through the same configurations, and the quorums of two consecutive
+ * configurations always overlap (dissertation 4.1, 4.3).
  */
 import type { ConfState } from '../../../core/conf-change.ts'
 import type { Entry } from '../../../core/entry.ts'
@@ -52,12 +52,12 @@ export function configurationsOverlap(node: SimNode, before: ConfState, after: C
 /** A leader appends a change only when none is waiting to be applied (dissertation 4.1). */
 export function oneChangeAtATime(node: SimNode, entries: readonly Entry<number>[]): void {
   for (const entry of entries) {
-    if (entry.kind !== 'config' || !node.leads || entry.term !== node.term) continue
+    if (entry.kind !== 'config' || !node.isLeader || entry.term !== node.term) continue
     const { written } = node.disk
     const from = Math.max(node.app.position, node.app.confPosition, written.startPosition())
-    const waiting = from < entry.base ? written.entries(from, entry.base, Number.POSITIVE_INFINITY) : []
+    const unapplied = from < entry.base ? written.entries(from, entry.base, Number.POSITIVE_INFINITY) : []
     assertInvariant(
-      typeof waiting === 'string' || waiting.every((earlier) => earlier.kind !== 'config'),
+      typeof unapplied === 'string' || unapplied.every((earlier) => earlier.kind !== 'config'),
       'one-change-at-a-time',
       () => `${node.id} appends a change at ${entry.base} while another waits to be applied`,
     )
@@ -73,9 +73,9 @@ export function removalKeepsLiveMajority(
 ): void {
   if (before.voters.every((id) => after.voters.includes(id))) return
   // A new member cannot have been heard from yet, so it counts as alive.
-  const known = after.voters.filter((id) => isMember(before, id))
+  const existingVoters = after.voters.filter((id) => isMember(before, id))
   assertInvariant(
-    hearsMajority(node, known, electionTicks) || known.length < after.voters.length,
+    hearsMajority(node, existingVoters, electionTicks) || existingVoters.length < after.voters.length,
     'removal-keeps-live-majority',
     () => `${node.id} goes from ${showConf(before)} to ${showConf(after)} without a live majority`,
   )

@@ -6,7 +6,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'accepts-a-result-of-a-stale-attempt',
     'bullmq#3183',
     'queues/job-dispatch.ts',
-    ' && delivery.attempt === known.job.attempts',
+    ' && delivery.attempt === tracked.job.attempts',
     '',
   ),
   plant(
@@ -83,14 +83,14 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'redelivers-expired-jobs',
     'this project (backlog.ts)',
     'queues/backlog.ts',
-    'nowMs >= policy.expiryMs(content.timestampMs, known.options)',
+    'nowMs >= policy.expiryMs(content.timestampMs, tracked.options)',
     'nowMs < 0',
   ),
   plant(
     'repeats-a-job-before-its-attempt-is-saved',
     'this project (job-transitions.ts)',
     'queues/job-transitions.ts',
-    '    known.isSaved = false\n',
+    '    tracked.isSaved = false\n',
     '',
   ),
   plant(
@@ -104,8 +104,8 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'unblocks-a-key-before-the-save',
     'this project (keyed-jobs.ts)',
     'queues/keyed-jobs.ts',
-    'afterSave.add(() => this.#unblockKey(known))',
-    'this.#unblockKey(known)',
+    'afterSave.add(() => this.#unblockKey(tracked))',
+    'this.#unblockKey(tracked)',
   ),
   plant(
     'tries-once-too-often',
@@ -133,8 +133,8 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'restores-keys-in-any-order',
     'this project (keyed-jobs.ts)',
     'queues/keyed-jobs.ts',
-    'a.known.job.offset - b.known.job.offset',
-    'b.known.job.offset - a.known.job.offset',
+    'a.tracked.job.offset - b.tracked.job.offset',
+    'b.tracked.job.offset - a.tracked.job.offset',
   ),
   plant(
     'takes-back-a-job-whose-transaction-may-be-committed',
@@ -147,7 +147,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'forgets-staged-jobs-with-the-coordinator',
     'redpanda#6018',
     'queues/job-dispatch.ts',
-    '    for (const each of options.staged ?? []) staged.restore(each, open.known)\n',
+    '    for (const each of options.staged ?? []) staged.restore(each, open.tracked)\n',
     '',
   ),
   plant(

@@ -1,4 +1,4 @@
-/** Mutants of transactions, which the simulation must detect: in the coordinator, its owner and the participants. */
+/** The mutants that the transaction simulation must detect, in the coordinator, its host and the participants. */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 const SHARD = 'transactions/transaction-shard.ts'

@@ -10,7 +10,7 @@ import type { Handlers } from '../../handlers.ts'
 import type { HttpCall } from '../../http-call.ts'
 import { foundAsJson } from './record-json.ts'
 
-const UNSENT_CHECK_MS = 100
+const UNSENT_POLL_INTERVAL_MS = 100
 
 export function liveHandlers(fetch: Pick<FetchApi, 'follow'>): Pick<Handlers<RecordsOperations>, 'followRecords'> {
   return {
@@ -27,6 +27,6 @@ async function send(call: HttpCall, live: LiveRecords, events: EventStream): Pro
   for await (const { records, committedCount, share } of live.events()) {
     assertAuthorized(call)
     events.send('records', { records: records.map(foundAsJson), committedCount, share })
-    while (events.unsentBytes > 0 && !call.signal.aborted) await pause(UNSENT_CHECK_MS)
+    while (events.unsentBytes > 0 && !call.signal.aborted) await pause(UNSENT_POLL_INTERVAL_MS)
   }
 }

@@ -34,8 +34,8 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
   if (acks !== '"all"' && acks !== '"leader"') throw invalidField('acks', 'acks is neither "all" nor "leader"')
   const items = itemsOf(fields.get('records') ?? '', 'records')
   if (items.length > NEW_RECORDS_MAX) {
-    const count = `records has ${items.length} items; the limit is ${NEW_RECORDS_MAX} a request`
-    throw invalidField('records', count)
+    const message = `records has ${items.length} items; the limit is ${NEW_RECORDS_MAX} a request`
+    throw invalidField('records', message)
   }
   const records: PlainRecord[] = []
   for (const item of items) {
@@ -53,8 +53,8 @@ export function readExportedRecord(text: string, location: string): PlainRecord 
   return newRecord(text, location, EXPORTED_RECORD_FIELDS)
 }
 
-function newRecord(text: string, location: string, known: readonly string[] = RECORD_FIELDS): PlainRecord {
-  const fields = fieldsOf(text, location, known)
+function newRecord(text: string, location: string, knownFields: readonly string[] = RECORD_FIELDS): PlainRecord {
+  const fields = fieldsOf(text, location, knownFields)
   if (!fields.has('value') && !fields.has('valueBase64')) {
     throw invalidField(
       `${location}.value`,
@@ -73,13 +73,13 @@ function newRecord(text: string, location: string, known: readonly string[] = RE
   }
 }
 
-function headerReader(record: string): (text: string, index: number) => { key: string; value: Buffer | null } {
+function headerReader(recordLocation: string): (text: string, index: number) => { key: string; value: Buffer | null } {
   return (text, index) => {
-    const location = `${record}.headers.${index}`
+    const location = `${recordLocation}.headers.${index}`
     const fields = fieldsOf(text, location, HEADER_FIELDS)
     const key = fields.get('key') ?? ''
     if (!key.startsWith('"')) throw invalidField(`${location}.key`, `${location}.key must be a text`)
-    return { key: textOf(key, `${location}.key`), value: bytesOf(fields, 'value', location) }
+    return { key: parseJsonString(key, `${location}.key`), value: bytesOf(fields, 'value', location) }
   }
 }
 
@@ -87,17 +87,17 @@ function headerReader(record: string): (text: string, index: number) => { key: s
  * Returns the bytes of a string, or the raw text of other JSON; null if the field is null or absent. `<name>Base64`
  * carries binary data.
  */
-function bytesOf(fields: Fields, name: string, record: string): Buffer | null {
+function bytesOf(fields: Fields, name: string, recordLocation: string): Buffer | null {
   const text = fields.get(name)
   const base64 = fields.get(`${name}Base64`)
-  const location = `${record}.${name}`
+  const location = `${recordLocation}.${name}`
   if (text !== undefined && base64 !== undefined) {
-    throw invalidField(location, `${record} has both ${name} and ${name}Base64; write one of them`)
+    throw invalidField(location, `${recordLocation} has both ${name} and ${name}Base64; write one of them`)
   }
   if (base64 !== undefined)
-    return decodedBase64(base64.startsWith('"') ? textOf(base64, location) : '?', `${location}Base64`)
+    return decodedBase64(base64.startsWith('"') ? parseJsonString(base64, location) : '?', `${location}Base64`)
   if (text === undefined || text === 'null') return null
-  return Buffer.from(text.startsWith('"') ? textOf(text, location) : text)
+  return Buffer.from(text.startsWith('"') ? parseJsonString(text, location) : text)
 }
 
 /** Errors: INVALID_REQUEST. */
@@ -107,7 +107,7 @@ export function decodedBase64(encoded: string, location: string): Buffer {
   throw invalidField(location, `${location} is not base64 with its padding, such as "aGk="`)
 }
 
-function textOf(text: string, location: string): string {
+function parseJsonString(text: string, location: string): string {
   if (!text.includes('\\')) return text.slice(1, -1)
   const content = String(JSON.parse(text))
   if (!LONE_SURROGATE.test(content)) return content
@@ -115,12 +115,15 @@ function textOf(text: string, location: string): string {
 }
 
 /** Returns null if the field is null or absent. */
-function integerOf(fields: Fields, name: string, record: string, min: number, max: number): number | null {
+function integerOf(fields: Fields, name: string, recordLocation: string, min: number, max: number): number | null {
   const text = fields.get(name) ?? 'null'
   if (text === 'null') return null
   const number = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
   if (number >= min && number <= max) return number
-  throw invalidField(`${record}.${name}`, `${record}.${name} is ${text}; it must be an integer from ${min} to ${max}`)
+  throw invalidField(
+    `${recordLocation}.${name}`,
+    `${recordLocation}.${name} is ${text}; it must be an integer from ${min} to ${max}`,
+  )
 }
 
 function itemsOf(text: string, location: string): string[] {
@@ -128,16 +131,16 @@ function itemsOf(text: string, location: string): string[] {
   throw invalidField(location, text === '' ? `${location} is missing` : `${location} must be a list`)
 }
 
-function fieldsOf(text: string, location: string, known: readonly string[]): Fields {
+function fieldsOf(text: string, location: string, knownFields: readonly string[]): Fields {
   const members: readonly JsonMember[] | null = text.trimStart().startsWith('{') ? jsonMembers(text) : null
   if (members === null) throw invalidField(location, `${location} must be an object`)
   const fields = new Map<string, string>()
   for (const { name, text: value } of members) {
     const field = location === 'body' ? name : `${location}.${name}`
     if (fields.has(name)) throw invalidField(field, `${location} has ${JSON.stringify(name)} twice`)
-    if (!known.includes(name)) {
-      const near = nearestName(name, known)
-      const advice = near === null ? `there are ${known.join(', ')}` : `did you mean ${near}?`
+    if (!knownFields.includes(name)) {
+      const suggestion = nearestName(name, knownFields)
+      const advice = suggestion === null ? `there are ${knownFields.join(', ')}` : `did you mean ${suggestion}?`
       throw invalidField(field, `${location} has the unknown field ${JSON.stringify(name)}; ${advice}`)
     }
     fields.set(name, value)

@@ -10,14 +10,14 @@ import { foundAsJson, recordAsJson } from './record-json.ts'
 
 /** Maximum size of one response, unless its first record is larger. */
 const RESPONSE_BYTES_MAX = 1024 * 1024
-const ANY_ID = new Uint8Array()
+const ANY_TOPIC_ID = new Uint8Array()
 
 export function readingHandlers(
   fetch: Pick<FetchApi, 'fetchRecords' | 'searchRecords' | 'activity'>,
 ): Pick<Handlers<RecordsOperations>, 'readRecords' | 'searchRecords' | 'readActivity'> {
   return {
     readRecords: async (call, { topic, partition, from, limit, waitMs }) => {
-      const query = { topic, partition, topicId: ANY_ID, ...readPosition('from', from) }
+      const query = { topic, partition, topicId: ANY_TOPIC_ID, ...readPosition('from', from) }
       const limits = { records: limit, bytes: RESPONSE_BYTES_MAX }
       const [result] = await fetch.fetchRecords(call, { queries: [query], limits, maxWaitMs: waitMs, isReplay: false })
       const { error, records, nextOffset, logStartOffset, visibleEnd } = result!

@@ -21,17 +21,17 @@ export function readPosition(name: string, text: string): Pick<RecordQuery, 'off
  * Parses a time into milliseconds since 1970. Finer digits are truncated, as in record timestamps. A date alone means
  * midnight UTC. Errors: INVALID_REQUEST.
  *
- * @param others the other valid forms, for the error message.
+ * @param otherForms the other valid forms, for the error message.
  */
-export function readTime(name: string, text: string, others = ''): number {
+export function readTime(name: string, text: string, otherForms = ''): number {
   const [, day, minute = '00:00', second = '00', fraction = '', zone = 'Z'] = TIME.exec(text) ?? []
   // Unix time has no leap second: it counts as the last millisecond of its minute.
   const seconds = second === '60' ? '59.999' : `${second}.${fraction.padEnd(3, '0').slice(0, 3)}`
   const offset = zone.toUpperCase().replace(' ', '+')
   const timeMs = day === undefined ? Number.NaN : Date.parse(`${day}T${minute}:${seconds}${offset}`)
   // `Date` would roll an invalid day over into the next month.
-  const hasDay = new Date(`${text.slice(0, 10)}T00:00:00Z`).getUTCDate() === Number(text.slice(8, 10))
-  if (timeMs >= 0 && hasDay) return timeMs
+  const isValidDay = new Date(`${text.slice(0, 10)}T00:00:00Z`).getUTCDate() === Number(text.slice(8, 10))
+  if (timeMs >= 0 && isValidDay) return timeMs
   const example = 'a time with its zone, such as 2026-01-14T03:07:00Z'
-  throw invalidField(name, `${name} is ${JSON.stringify(text)}; it must be ${others}${example}`)
+  throw invalidField(name, `${name} is ${JSON.stringify(text)}; it must be ${otherForms}${example}`)
 }

@@ -8,7 +8,7 @@ import { apiErrorOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
 import { foundAsJson } from './record-json.ts'
 
-const ANY_ID = new Uint8Array()
+const ANY_TOPIC_ID = new Uint8Array()
 
 export function singleRecordHandlers(
   fetch: Pick<FetchApi, 'fetchRecords' | 'describeRecord'>,
@@ -28,15 +28,15 @@ export function singleRecordHandlers(
       }
     },
     downloadValue: async (call, { topic, partition, offset }) => {
-      const query = { topic, partition, topicId: ANY_ID, offset, anchor: null, timestampMs: null }
+      const query = { topic, partition, topicId: ANY_TOPIC_ID, offset, anchor: null, timestampMs: null }
       // The first record is always returned, regardless of the byte limit.
       const request = { queries: [query], limits: { records: 1, bytes: 1 }, maxWaitMs: 0, isReplay: false }
       const [result] = await fetch.fetchRecords(call, request)
       if (result!.error !== null) throw result!.error
       const [record] = decodeRecords(result!.records)
       if (record?.offset !== offset || record.value === null) {
-        const what = record?.offset === offset ? 'the value is null' : 'there is no such record'
-        throw new StratalogError('RESOURCE_NOT_FOUND', `${topic}-${partition} at offset ${offset}: ${what}`)
+        const reason = record?.offset === offset ? 'the value is null' : 'there is no such record'
+        throw new StratalogError('RESOURCE_NOT_FOUND', `${topic}-${partition} at offset ${offset}: ${reason}`)
       }
       const name = `${topic}-${partition}-${offset}.bin`
       const headers = {

@@ -21,7 +21,7 @@ export function tailHandlers(
       const lastId = String(call.request.headers[LAST_EVENT_ID] ?? '')
       const start = lastId === '' ? readTailPositions('from', from) : readTailPositions(LAST_EVENT_ID, lastId)
       const tail = await whileAuthorized(call, fetch.tail(call, { topic, filter, from: start, isEndless: true }))
-      const output = outputOf(call, tail)
+      const output = openOutput(call, tail)
       if (output !== null) void send(call, tail, output)
       return null
     },
@@ -34,8 +34,8 @@ export function tailHandlers(
   }
 }
 
-/** Returns null after an invalid WebSocket handshake. */
-function outputOf(call: HttpCall, tail: RecordTail): TailOutput | null {
+/** Opens a WebSocket if the client requested one, or else an event stream. Returns null if the handshake is invalid. */
+function openOutput(call: HttpCall, tail: RecordTail): TailOutput | null {
   if (call.openWebSocket === null) return new TailEvents(call.openEvents(), tailPositionsText(tail.positions))
   const socket = call.openWebSocket()
   if (socket === null) return null

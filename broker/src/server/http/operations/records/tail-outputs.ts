@@ -39,14 +39,14 @@ export class TailEvents implements TailOutput {
   }
 
   async send({ records, gap, nextOffset, positionAt }: TailPart): Promise<void> {
-    const last = `id: ${positionAt(nextOffset)}\n`
+    const lastIdLine = `id: ${positionAt(nextOffset)}\n`
     const events = records.map((record, i) => {
-      const id = i === records.length - 1 ? last : `id: ${positionAt(record.offset + 1)}\n`
+      const id = i === records.length - 1 ? lastIdLine : `id: ${positionAt(record.offset + 1)}\n`
       return `${id}data: ${JSON.stringify(record)}\n\n`
     })
-    if (gap !== null) events.push(`event: gap\n${last}data: ${JSON.stringify(gap)}\n\n`)
+    if (gap !== null) events.push(`event: gap\n${lastIdLine}data: ${JSON.stringify(gap)}\n\n`)
     // An event without data only moves the position.
-    await this.#events.write(events.length === 0 ? `${last}\n` : events.join(''))
+    await this.#events.write(events.length === 0 ? `${lastIdLine}\n` : events.join(''))
   }
 
   end(error: StratalogError | null): void {
@@ -77,9 +77,10 @@ export class TailLines implements TailOutput {
   }
 }
 
-const PING_MS = 15_000
+const PING_INTERVAL_MS = 15_000
 /** Maximum unanswered pings. A ping queues behind earlier data, which can take a while on a slow link. */
-const PINGS_MAX = 6
+const UNANSWERED_PINGS_MAX = 6
+// WebSocket close codes.
 const GOING_AWAY = 1001
 const UNSUPPORTED_DATA = 1003
 const INTERNAL_ERROR = 1011
@@ -93,9 +94,9 @@ export class TailSocket implements TailOutput {
     this.#socket = socket
     let missedPongs = 0
     const timer = setInterval(() => {
-      if (++missedPongs > PINGS_MAX) socket.terminate()
+      if (++missedPongs > UNANSWERED_PINGS_MAX) socket.terminate()
       else socket.ping()
-    }, PING_MS).unref()
+    }, PING_INTERVAL_MS).unref()
     socket.on('pong', () => {
       missedPongs = 0
     })

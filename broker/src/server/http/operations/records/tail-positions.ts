@@ -6,7 +6,7 @@ import { invalidField } from '../../../../service/invalid-field.ts'
 import type { TailPosition, TailRequest } from '../../../../service/record-search/record-tail.ts'
 import { readPosition } from './read-position.ts'
 
-/** Also accepts a single position for all partitions. Errors: INVALID_REQUEST. */
+/** Parses a list of `partition@position` entries, or a single position for all partitions. Errors: INVALID_REQUEST. */
 export function readTailPositions(name: string, text: string): TailRequest['from'] {
   if (!text.includes('@')) return readPosition(name, text)
   const positions = new Map<number, TailPosition>()

@@ -23,7 +23,7 @@ const BATCH_LINES_MAX = 1_000
 const BATCH_BYTES_MAX = 1024 * 1024
 const LINE_BYTES_MAX = 8 * 1024 * 1024
 const NEWLINE = 0x0a
-const RETURN = 0x0d
+const CARRIAGE_RETURN = 0x0d
 
 interface Line {
   /** The line number, starting at 1. */
@@ -51,9 +51,9 @@ export async function writeLines(
       assertAuthorized(call)
       const { records, fault } = recordsOf(lines)
       const results = records.length === 0 ? [] : await append(write, records)
-      const position = results.findIndex(({ error }) => error !== null)
-      if (position !== -1)
-        return sendFailure(call, results[position]!.error!, lines[position]!.number, results.slice(position))
+      const failedIndex = results.findIndex(({ error }) => error !== null)
+      if (failedIndex !== -1)
+        return sendFailure(call, results[failedIndex]!.error!, lines[failedIndex]!.number, results.slice(failedIndex))
       writtenCount += records.length
       nextLine = lines[records.length]?.number ?? lines.at(-1)!.number + 1
       if (fault !== null) throw fault
@@ -79,10 +79,12 @@ type Write = (records: readonly PlainRecord[]) => Promise<readonly RecordResult[
 /** Appends records. An oversized batch is split in halves, stopping at the first record that is too large by itself. */
 async function append(write: Write, records: readonly PlainRecord[]): Promise<readonly RecordResult[]> {
   const results = [...(await write(records))]
-  const large = results.flatMap(({ error }, position) => (error?.code === 'MESSAGE_TOO_LARGE' ? position : []))
-  if (large.length < 2) return results
-  const middle = Math.ceil(large.length / 2)
-  for (const indexes of [large.slice(0, middle), large.slice(middle)]) {
+  const tooLargeIndexes = results.flatMap(({ error }, position) =>
+    error?.code === 'MESSAGE_TOO_LARGE' ? position : [],
+  )
+  if (tooLargeIndexes.length < 2) return results
+  const middle = Math.ceil(tooLargeIndexes.length / 2)
+  for (const indexes of [tooLargeIndexes.slice(0, middle), tooLargeIndexes.slice(middle)]) {
     const half = indexes.map((position) => ({ ...records[position]!, partition: results[position]!.partition }))
     const written = await append(write, half)
     for (const [i, position] of indexes.entries()) results[position] = written[i]!
@@ -104,11 +106,11 @@ function recordsOf(lines: readonly Line[]): { readonly records: readonly PlainRe
 
 /** Errors: INVALID_REQUEST, which names the line. */
 function recordOf({ number, bytes }: Line): PlainRecord {
-  const position = `line ${number}`
-  if (!isUtf8(bytes)) throw invalidField(position, `${position} is not UTF-8, as JSON must be`)
+  const location = `line ${number}`
+  if (!isUtf8(bytes)) throw invalidField(location, `${location} is not UTF-8, as JSON must be`)
   const text = bytes.toString()
-  parseJson(text, position)
-  return readExportedRecord(text, position)
+  parseJson(text, location)
+  return readExportedRecord(text, location)
 }
 
 /** Yields batches of non-empty lines. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
@@ -118,7 +120,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   let number = 1
   let pieces: Buffer[] = []
   let heldBytes = 0
-  const hold = (bytes: number): void => {
+  const setHeldBytes = (bytes: number): void => {
     produceBudget.acquire(bytes)
     produceBudget.release(heldBytes)
     heldBytes = bytes
@@ -126,13 +128,13 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   const endLine = (): void => {
     const bytes = Buffer.concat(pieces)
     pieces = []
-    if (bytes.length > 1 || (bytes.length === 1 && bytes[0] !== RETURN)) lines.push({ number, bytes })
+    if (bytes.length > 1 || (bytes.length === 1 && bytes[0] !== CARRIAGE_RETURN)) lines.push({ number, bytes })
     number++
   }
   try {
     for await (const chunk of chunksOf(call)) {
-      if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
-      hold(heldBytes + chunk.length)
+      if (produceBudget.isExhausted) throw new StratalogError('OVERLOADED')
+      setHeldBytes(heldBytes + chunk.length)
       let start = 0
       for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
         pieces.push(chunk.subarray(start, end))
@@ -147,21 +149,21 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
         yield lines
         lines = []
       }
-      const openBytes = bytesOf(pieces)
-      if (openBytes > LINE_BYTES_MAX) {
+      const partialLineBytes = bytesOf(pieces)
+      if (partialLineBytes > LINE_BYTES_MAX) {
         const text = `line ${number} has more than ${LINE_BYTES_MAX} bytes, which is the limit`
         throw new StratalogError('MESSAGE_TOO_LARGE', text)
       }
-      hold(openBytes + bytesOf(lines.map(({ bytes }) => bytes)))
+      setHeldBytes(partialLineBytes + bytesOf(lines.map(({ bytes }) => bytes)))
     }
     endLine()
     if (lines.length > 0) yield lines
   } finally {
-    hold(0)
+    setHeldBytes(0)
   }
 }
 
-/** Yields the chunks of the body. A revocation interrupts it even while the client is not sending. */
+/** Yields the chunks of the body. Throws when the caller's access is revoked, even while the client is not sending. */
 async function* chunksOf(call: HttpCall): AsyncGenerator<Buffer, void, undefined> {
   const chunks: AsyncIterator<Buffer> = call.body.decoded()
   try {
@@ -171,7 +173,7 @@ async function* chunksOf(call: HttpCall): AsyncGenerator<Buffer, void, undefined
       yield value
     }
   } finally {
-    // Not awaited: it is queued behind a read that may never complete.
+    // `return()` is not awaited, because it is queued behind a read that may never complete.
     chunks.return?.().catch(() => undefined)
   }
 }

@@ -15,7 +15,7 @@ const SECRET_HEADERS = new Set(['authorization', 'cookie'])
 /** Substituted for bytes that are not valid UTF-8. */
 const REPLACEMENT = '\ufffd'
 
-/** Errors: INVALID_REQUEST, and those of the record. */
+/** Errors: INVALID_REQUEST, and any error from appending the record. */
 export async function writeValue(
   produce: Pick<ProduceApi, 'appendRecords'>,
   call: HttpCall,
@@ -54,11 +54,11 @@ function keyOf({ key, keyBase64 }: Readonly<WriteValueParameters>): Buffer | nul
 function headersOf({ rawHeaders }: IncomingMessage, names: string): NonNullable<PlainRecord['headers']> {
   const headers: { key: string; value: Buffer }[] = []
   for (const name of names.split(',').filter((each) => each !== '')) {
-    const wanted = name.toLowerCase()
-    if (SECRET_HEADERS.has(wanted)) throw invalidField('headers', `headers names ${name}, which is never stored`)
+    const lowerCaseName = name.toLowerCase()
+    if (SECRET_HEADERS.has(lowerCaseName)) throw invalidField('headers', `headers names ${name}, which is never stored`)
     for (let i = 0; i < rawHeaders.length; i += 2) {
       // Node decodes header values as one character per byte.
-      if (rawHeaders[i]!.toLowerCase() === wanted)
+      if (rawHeaders[i]!.toLowerCase() === lowerCaseName)
         headers.push({ key: name, value: Buffer.from(rawHeaders[i + 1]!, 'latin1') })
     }
   }

@@ -1,8 +1,10 @@
 /** Mutants of the delayed jobs, which the simulation must catch. */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
+// The origins of the bugs that the mutants reproduce.
 const OWN = 'this project'
 const RELEASED = 'release 0.2.0'
+// The files that are mutated.
 const BINDING = 'queues/delayed-job-binding.ts'
 const INTAKE = 'queues/delayed-job-intake.ts'
 const PLAN = 'queues/delayed-job-plan.ts'
@@ -21,8 +23,8 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     'repeats-a-dispatch-and-uses-its-sequence-again',
     'rocketmq#7927',
     SENDER,
-    '    this.#producers.set(targetOf(dispatch), {',
-    '    if (!isRetry) this.#producers.set(targetOf(dispatch), {',
+    '    this.#producers.set(partitionKeyOf(dispatch), {',
+    '    if (!isRetry) this.#producers.set(partitionKeyOf(dispatch), {',
   ),
   plant(
     'forgets-what-a-former-coordinator-has-begun',
@@ -31,7 +33,7 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     '      if (!wasRecovered) await this.#sender.recover()\n',
     '',
   ),
-  plant('puts-jobs-again-whose-removal-is-not-written', OWN, TABLE, 'over.has(nameOf(job)) || ', ''),
+  plant('puts-jobs-again-whose-removal-is-not-written', OWN, TABLE, 'unsavedNames.has(nameOf(job)) || ', ''),
   plant(
     'passes-jobs-that-come-due-before-the-next-one',
     'bullmq#1658',
@@ -82,5 +84,5 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
   ),
 ]
 
-/** Caught within moments. */
+/** The names of the mutants that the simulation catches quickly. */
 export const QUICK_DELAYED_MUTANTS: readonly string[] = ['keeps-the-jobs-of-a-deleted-topic']
