@@ -86,7 +86,7 @@ function checkMajorityHasData(
   )
     return
   const text =
-    `broker ${brokerId} has a new data folder, ${directoryId}, in place of ${previousRecord.directoryId}, and too few ` +
+    `broker ${brokerId} has a new data directory, ${directoryId}, in place of ${previousRecord.directoryId}, and too few ` +
     `controllers still have their data: ${idsWithoutData.join(', ')} of ${controllerIds.join(', ')} have lost it. Mount their disks ` +
     'and start them again'
   throw new StratalogError('QUORUM_WOULD_BE_LOST', text)

@@ -202,7 +202,7 @@ test('a broker without its data directory is registered only if the others can r
   cluster.down.add(holder)
   const wiped = registration({ brokerId: holder, directoryId: 'wiped', runs: ['new'] })
   cluster.leaderless.add('only-0').add('a-0')
-  cluster.refused(wiped, 'QUORUM_WOULD_BE_LOST', /new data folder, wiped, .* only-0: mount the disk/)
+  cluster.refused(wiped, 'QUORUM_WOULD_BE_LOST', /new data directory, wiped, .* only-0: mount the disk/)
   cluster.run({ type: 'delete-topic', name: 'only' })
   cluster.refused(wiped, 'NOT_ENOUGH_REPLICAS', /once a-0 has a leader/)
   cluster.leaderless.clear()

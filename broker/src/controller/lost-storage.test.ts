@@ -75,7 +75,11 @@ test('the broker retries while the others can elect a leader, and the error name
 })
 
 test('the broker is rejected when too few others have its data', () => {
-  checkRefused({ replicas: [1] }, 'QUORUM_WOULD_BE_LOST', /a new data folder, empty, in place of d1, and .* a-0: mount/)
+  checkRefused(
+    { replicas: [1] },
+    'QUORUM_WOULD_BE_LOST',
+    /a new data directory, empty, in place of d1, and .* a-0: mount/,
+  )
   checkRefused({ replicas: [1, 2] }, 'QUORUM_WOULD_BE_LOST', /a-0: mount/)
 })
 

@@ -119,7 +119,7 @@ function retryLaterError(situation: string, { waiting, down }: AffectedPartition
 function describeDirectory(known: BrokerImage, { directoryId }: BrokerRegistration): string {
   return directoryId === known.directoryId
     ? `an old backup of its data directory ${directoryId}`
-    : `a new data folder, ${directoryId}, in place of ${known.directoryId}`
+    : `a new data directory, ${directoryId}, in place of ${known.directoryId}`
 }
 
 function formatBrokers(ids: ReadonlySet<number>): string {

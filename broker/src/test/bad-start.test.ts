@@ -66,7 +66,7 @@ test('a data directory in use is rejected, and the broker that owns it keeps run
   await kept.assertHealthy()
 })
 
-test('a port in use is refused, and the data folder is free again afterwards', async (t) => {
+test('a port in use is refused, and the data directory is free again afterwards', async (t) => {
   const kept = await KeptRecords.start(t)
   const { port } = kept.broker.broker.address
   const dataDir = join(await temporaryFolder(t), 'data')

@@ -45,7 +45,7 @@ function renderChanges(changes: readonly Change[], baseline?: string): string {
       ...[change.band === null ? '' : `± ${numberCell(change.band * PERCENT, 1)} %`, change.verdict],
     ]
   })
-  const noiseNote = `Noise: the mean of both runs' ranges from the least to the most round, at least ${BAND_MIN * PERCENT} %.`
+  const noiseNote = `Noise: the mean of both runs' ranges from the lowest to the highest round, at least ${BAND_MIN * PERCENT} %.`
   return `${renderTable({ title, head, rows })}\n${noiseNote} It takes ${ROUNDS_MIN} rounds on both sides.`
 }
 

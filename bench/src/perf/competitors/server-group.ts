@@ -92,7 +92,8 @@ export class ServerGroup implements AsyncDisposable {
 async function waitUntilReachable({ child }: Server, { command, logPath, port }: ServerOptions): Promise<void> {
   const deadlineMs = performance.now() + START_TIMEOUT_MS
   while (!(await acceptsConnections(port))) {
-    if (child.exitCode !== null || child.pid === undefined) throw new Error(`${command} ended; see ${logPath}`)
+    const hasExited = child.exitCode !== null || child.signalCode !== null
+    if (hasExited || child.pid === undefined) throw new Error(`${command} ended; see ${logPath}`)
     if (performance.now() > deadlineMs) throw new Error(`${command} does not answer; see ${logPath}`)
     await sleep(RETRY_MS)
   }

@@ -34,7 +34,7 @@ function decodeFile(fd: number, counts: { recordCount: number; contentBytes: num
   for (;;) {
     const readBytes = readSync(fd, chunk, carriedOverBytes, chunk.length - carriedOverBytes, null)
     if (readBytes === 0) {
-      if (carriedOverBytes > 0) throw new Error(`${carriedOverBytes} bytes are no whole batch`)
+      if (carriedOverBytes > 0) throw new Error(`${carriedOverBytes} bytes are not a complete batch`)
       return
     }
     counts.fileBytes += readBytes

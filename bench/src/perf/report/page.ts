@@ -33,7 +33,7 @@ export function reportPage(runs: readonly StoredRun[], targets: readonly Target[
 </head>
 <body>
 <h1>Stratalog benchmarks</h1>
-<p class="soft">Medians over rounds in which all contenders took turns; whiskers and brackets go from the least to the most.
+<p class="soft">Medians over rounds in which all contenders took turns; whiskers and brackets go from the lowest to the highest value.
 Compare figures only within a class of durability, and ratios rather than figures: they survive another machine or hour.</p>
 <nav>${links}</nav>
 ${targetSection(verdicts)}

@@ -21,7 +21,7 @@ const envelopeSchema = z.looseObject({
 export async function readRun(path: string): Promise<StoredRun> {
   const run = asRun(await readFile(path, 'utf8'))
   if (run === null)
-    throw new RangeError(`${basename(path)} is no run of a workload in schema ${RUN_SCHEMA}: run it again`)
+    throw new RangeError(`${basename(path)} is not a workload run in schema ${RUN_SCHEMA}: run it again`)
   return run
 }
 

@@ -22,6 +22,7 @@ type Figures = TurnSample['figures']
 const TOPIC = 'soak'
 const SECONDS_PER_SLICE = 60
 const SLICES_MIN = 4
+const SECONDS_PER_MINUTE = 60
 const SECONDS_PER_HOUR = 3600
 
 interface Slice extends Figures {
@@ -31,7 +32,7 @@ interface Slice extends Figures {
 export const soakScenario = defineScenario(parametersSchema, ({ minutes, ...parameters }, context) =>
   runInTurns(context, async ({ system, directory }) => {
     const { partitionCount, ratePerSecond } = parameters
-    const seconds = minutes * SECONDS_PER_SLICE * context.scale
+    const seconds = minutes * SECONDS_PER_MINUTE * context.scale
     const sliceCount = Math.max(SLICES_MIN, Math.round(seconds / SECONDS_PER_SLICE))
     const recordCount = Math.ceil((ratePerSecond * seconds) / sliceCount)
     const load = { ...parameters, topic: TOPIC, directory, recordCount }

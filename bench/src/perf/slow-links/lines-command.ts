@@ -94,7 +94,7 @@ function parseNumberList(text: string): number[] {
   if (text === 'none') return []
   return text.split(',').map((part) => {
     const value = Number(part)
-    if (part.trim() === '' || !(value >= 0)) throw new InvalidArgumentError('numbers from 0 on are needed')
+    if (part.trim() === '' || !(value >= 0)) throw new InvalidArgumentError('expected non-negative numbers')
     return value
   })
 }

@@ -14,10 +14,10 @@ export const DURABILITY_CLASSES = ['D0', 'D1', 'D2', 'D3', 'D4'] as const
 
 export const CLASS_MEANINGS: Readonly<Record<DurabilityClass, string>> = {
   D0: 'an acknowledgement promises nothing',
-  D1: 'one copy, in memory',
-  D2: 'one copy, fsynced',
-  D3: 'a majority of copies, in memory',
-  D4: 'a majority of copies, fsynced',
+  D1: 'one replica, in memory',
+  D2: 'one replica, fsynced',
+  D3: 'a majority of replicas, in memory',
+  D4: 'a majority of replicas, fsynced',
 }
 
 export function isFsynced(durabilityClass: DurabilityClass): boolean {

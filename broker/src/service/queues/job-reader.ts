@@ -57,7 +57,7 @@ export class JobReader {
   }
 
   /**
-   * Reads jobs from the given partitions. Errors are reported per partition instead of by rejecting.
+   * Reads jobs from the given partitions. An error of one partition is reported in its result.
    * @param positions the offsets to read from, indexed by partition number.
    */
   async read(

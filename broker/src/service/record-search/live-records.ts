@@ -106,7 +106,7 @@ export class LiveRecords {
     const { name, partitions } = orThrow(findTopic(this.#options.image(), this.#topic))
     const wanted = [...partitions.keys()].filter((partition) => mayHaveMatches(this.#terms, partition))
     if (wanted.length <= PARTITIONS_MAX) return wanted
-    const text = `${name} has ${wanted.length} partitions to follow, and the limit is ${PARTITIONS_MAX}: name some, as in p<1000`
+    const text = `${name} has ${wanted.length} partitions to follow, and the limit is ${PARTITIONS_MAX}: select fewer with a filter such as p<1000`
     throw invalidField('filter', text)
   }
 

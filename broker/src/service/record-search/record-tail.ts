@@ -143,7 +143,7 @@ export class RecordTail {
     const wanted = [...partitions.keys()].filter((partition) => mayHaveMatches(this.#terms, partition))
     if (wanted.length === 0) throw invalidField('filter', 'no partition of the topic matches the filter')
     if (wanted.length <= PARTITIONS_MAX) return wanted
-    const text = `${name} has ${wanted.length} partitions to follow, and the limit is ${PARTITIONS_MAX}: name some, as in p<${PARTITIONS_MAX}`
+    const text = `${name} has ${wanted.length} partitions to follow, and the limit is ${PARTITIONS_MAX}: select fewer with a filter such as p<${PARTITIONS_MAX}`
     throw invalidField('filter', text)
   }
 

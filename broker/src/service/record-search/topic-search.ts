@@ -105,6 +105,6 @@ function startOf({ filter, cursor, beforeMs }: SearchRequest, { name, topicId, p
   )
   const count = [...positions.values()].filter((position) => position !== 'done').length
   if (count <= PARTITIONS_MAX) return { positions, reachedMs: previousCursor?.reachedMs ?? null }
-  const text = `${name} has ${count} partitions to search, and the limit is ${PARTITIONS_MAX}: name some, as in p>=0 p<1000`
+  const text = `${name} has ${count} partitions to search, and the limit is ${PARTITIONS_MAX}: select fewer with a filter such as p>=0 p<1000`
   throw invalidField('filter', text)
 }

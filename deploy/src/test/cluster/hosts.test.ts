@@ -87,7 +87,7 @@ test('a broker with an unmounted disk stays out while it has the only replica; o
   await assert.rejects(cluster.brokers.restart(2), (error) => {
     assert.ok(error instanceof BrokerStartError, String(error))
     assert.equal(error.code, 'REGISTRATION_REFUSED')
-    assert.match(error.message, /new data folder.* only-\d: mount the disk/)
+    assert.match(error.message, /new data directory.* only-\d: mount the disk/)
     return true
   })
   await rm(folder, { recursive: true })

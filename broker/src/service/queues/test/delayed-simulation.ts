@@ -269,7 +269,7 @@ export class DelayedSimulation {
   #onPut({ value, atMs }: PutJob): void {
     const job = this.#jobs[Number(value)]
     if (job === undefined) {
-      this.#violations.push(`'${value}' is put, which is no job`)
+      this.#violations.push(`'${value}' is put, which is not a job`)
       return
     }
     const dueMs = job.dueMs + job.putCount * job.everyMs
