@@ -1,4 +1,4 @@
-/** Runs a workload: finds its contenders, runs its scenario, and records the settings of each. */
+/** Runs a workload's scenario against each contender (a system under test), and records the contenders' settings. */
 import { rm } from 'node:fs/promises'
 import { profileDirectory, withProfileSubdirectory } from './profiles/profile-flags.ts'
 import { summarizeProfiles } from './profiles/profile-summary.ts'

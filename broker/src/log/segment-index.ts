@@ -101,8 +101,8 @@ class IndexFile<Entry> {
   }
 
   /**
-   * As {@link persist}, but does nothing if there are no entries in memory. After a truncation, the last checkpoint may
-   * still depend on file entries that were dropped, so the file must not be shortened yet.
+   * Calls {@link persist} only if there are entries in memory. With none, `persist` would only shorten the file, and
+   * could remove truncated entries that the last checkpoint still refers to.
    */
   async persistTail(): Promise<void> {
     if (this.#tailCount > 0) await this.persist()

@@ -33,7 +33,7 @@ export interface CompactionPlan {
   readonly dirtyRatio: number
   /** Whether any clean segment has expired tombstones. */
   readonly hasExpiredTombstones: boolean
-  /** Time by which the oldest uncompacted record has exceeded `max.compaction.lag.ms`; null if it is younger. */
+  /** How long the oldest uncompacted record is past `max.compaction.lag.ms`; null if it is within the limit. */
   readonly overdueMs: number | null
   /** Whether the active segment must be rolled so that its records are compacted in time. */
   readonly isRollDue: boolean

@@ -23,7 +23,7 @@ export interface OffsetRange {
 }
 
 interface Chunk extends OffsetRange, BacklogCount {
-  /** The time at which the first of its jobs expires. */
+  /** The earliest expiry time of the counted jobs. */
   readonly validUntilMs: number
   /** Whether the chunk has a record that is excluded from the count or can expire. */
   readonly isSelective: boolean

@@ -36,8 +36,8 @@ const COST_MAX = 200_000
 const READ_COST = 20
 
 /**
- * Looks up the stored job with a client's id, for `cancel` and `find`. Returns null if it is already enqueued or
- * unknown.
+ * Looks up a stored job by its client-visible job id, for `cancel` and `find`. Returns null if the job is already
+ * enqueued or unknown.
  */
 export async function findWaiting(table: DelayedJobTable, jobId: string): Promise<DueJob | null> {
   if (publicId(jobId) !== jobId) return null
@@ -58,7 +58,7 @@ export async function listWaiting(table: DelayedJobTable, query: DelayedJobQuery
   let cost = 0
   for await (const entry of table.active.store.delayedEntries(table.queue, afterId)) {
     const jobId = publicId(entry.jobId)
-    // An entry with `isPut` is a marker, or the deduplication id of a job that is already enqueued.
+    // `isPut` means "already enqueued". Such an entry is internal, or only keeps a job's id for deduplication.
     const mayMatch = jobId !== null && !entry.isPut && entry.isSchedule !== !schedules
     const job = mayMatch ? await table.find(entry.jobId) : null
     if (jobId !== null && job !== null && !job.value.isPut && isSchedule(job.value) === schedules) {

@@ -1,4 +1,4 @@
-/** Tracing of a run: digests for the hash, and readable descriptions. */
+/** Traces a simulation run: formats events as text, and digests messages for the hash that identifies the run. */
 import type { NodeId } from '../../core/ids.ts'
 import type { Message } from '../../core/messages.ts'
 
