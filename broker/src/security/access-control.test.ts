@@ -39,7 +39,7 @@ test('a denial names the operation and topic, and a new ACL takes effect immedia
   const before = access.version
   const error = access.authorizationError(ALICE, 'read', 'topic', 't')
   assert.equal(error?.code, 'TOPIC_AUTHORIZATION_FAILED')
-  assert.match(error.message, /User:alice has no right to read topic "t"/)
+  assert.match(error.message, /User:alice is not authorized to read topic "t"/)
   assert.equal(cluster.events.length, 1)
   cluster.add(acl({}))
   assert.notEqual(access.version, before)

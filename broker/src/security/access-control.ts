@@ -222,7 +222,7 @@ function authorizationError(
   name: string | null,
 ): StratalogError {
   const resource = name === null ? `any ${type}` : `${type} ${JSON.stringify(name)}`
-  const text = `${principal} has no right to ${operation} ${type === 'cluster' ? 'the cluster' : resource}`
+  const text = `${principal} is not authorized to ${operation} ${type === 'cluster' ? 'the cluster' : resource}`
   return new StratalogError(ERRORS[type], text, type === 'topic' && name !== null ? { topic: name } : {})
 }
 

@@ -176,7 +176,7 @@ test('the queue pages show and change only what the ACLs of the user allow', opt
   await page.getByRole('link', { name: 'visible', exact: true }).waitFor()
   assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /hidden/)
   await page.getByRole('link', { name: 'visible', exact: true }).click()
-  await page.getByText('no right to read').first().waitFor()
+  await page.getByText('not authorized to read').first().waitFor()
   assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /confidential/)
   assert.equal(await page.getByRole('button', { name: 'Pause…' }).count(), 0)
 

@@ -22,7 +22,7 @@ async function succeed(...args: string[]): Promise<string> {
 }
 
 test('settings are shown with their source, changed and reverted', async () => {
-  assert.match(await succeed('1', '--changed'), /^group\.max\.size +40 +its start +can change$/m)
+  assert.match(await succeed('1', '--changed'), /^group\.max\.size +40 +startup +yes$/m)
   assert.match(await succeed(), /no cluster-wide dynamic settings/)
   assert.match(await succeed('--set', 'group.max.size=50', '--dry-run'), /all brokers can have group\.max\.size=50/)
   assert.equal(broker.broker.config.settings['group.max.size'], 40)

@@ -48,6 +48,6 @@ export function authorizationErrorById(
   // Nothing is audited here for an allowed request. It is authorized again by name, where `rights=log` records it.
   if (access.allows(context, operation, 'topic', name)) return null
   access.authorizationError(context, operation, 'topic', name)
-  const text = `${principalText(context.principal)} has no right to ${operation} the topic with id ${topicId}`
+  const text = `${principalText(context.principal)} is not authorized to ${operation} the topic with id ${topicId}`
   return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text)
 }

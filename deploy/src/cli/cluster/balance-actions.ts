@@ -86,8 +86,8 @@ function renderBalance(description: BalanceDescription): string {
 const STEP_COLUMNS: readonly Column<BalanceStep>[] = [
   leftColumn('PARTITION', ({ topic, partition }) => `${topic}-${partition}`),
   leftColumn('BROKERS', ({ from }) => from.join(',')),
-  leftColumn('THEN', ({ to }) => to.join(',')),
-  rightColumn('COPIES', ({ bytes }) => formatBytes(bytes)),
+  leftColumn('TO', ({ to }) => to.join(',')),
+  rightColumn('TO COPY', ({ bytes }) => formatBytes(bytes)),
 ]
 
 function renderPlan({ steps, stepCount, bytes }: BalancePlan, description: BalanceDescription): string {

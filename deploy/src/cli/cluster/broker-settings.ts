@@ -17,7 +17,7 @@ interface ConfigureOptions extends ClusterOptions {
 const SOURCES: Readonly<Record<BrokerConfigEntry['source'], string>> = {
   broker: 'this broker',
   'all-brokers': 'all brokers',
-  start: 'its start',
+  start: 'startup',
   default: 'default',
 }
 
@@ -25,10 +25,10 @@ const COLUMNS: readonly Column<BrokerConfigEntry>[] = [
   leftColumn('SETTING', ({ key }) => key),
   leftColumn('VALUE', ({ value }) => value ?? '(secret)'),
   leftColumn(
-    'SET FOR',
+    'SOURCE',
     ({ source, documentation }) => SOURCES[source] + (documentation.startsWith('No effect') ? ' (no effect)' : ''),
   ),
-  leftColumn('WHILE RUNNING', ({ changeable }) => (changeable ? 'can change' : 'fixed')),
+  leftColumn('DYNAMIC', ({ changeable }) => (changeable ? 'yes' : 'no')),
 ]
 
 /** @param brokerId undefined selects the cluster-wide settings. */

@@ -38,7 +38,7 @@ export const BROKER_COLUMNS: readonly Column<BrokerDescription>[] = [
     'VERSION',
     ifUp(({ version }) => version),
   ),
-  rightColumn('KNOWS LEVEL', ({ featureLevelMax }) => featureLevelMax || UNKNOWN),
+  rightColumn('MAX LEVEL', ({ featureLevelMax }) => featureLevelMax || UNKNOWN),
   leftColumn(
     'STARTED',
     ifUp(({ startedAtMs }) => new Date(startedAtMs).toISOString()),

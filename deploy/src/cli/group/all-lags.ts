@@ -43,7 +43,7 @@ export async function showAllLags(options: GroupLagOptions): Promise<void> {
       rightColumn('MEMBERS', ({ memberCount }) => memberCount),
       rightColumn('LAG', ({ total }) => formatCount(total.lagRecords)),
       rightColumn('BEHIND', ({ total }) => (total.lagMs === null ? '-' : formatDuration(total.lagMs))),
-      rightColumn('NOT BEGUN', ({ total }) => total.uncommittedCount),
+      rightColumn('UNCOMMITTED', ({ total }) => total.uncommittedCount),
       rightColumn('UNKNOWN', ({ total }) => total.unknownCount),
     ],
     options.output,

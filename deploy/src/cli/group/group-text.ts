@@ -19,12 +19,12 @@ export const MEMBER_COLUMNS: readonly Column<GroupMemberDescription>[] = [
   leftColumn('ADDRESS', ({ address }) => address || '-'),
   rightColumn('EPOCH', ({ memberEpoch }) => memberEpoch),
   leftColumn('OWNS', ({ assigned }) => formatTopicPartitions(assigned)),
-  leftColumn('GIVES UP', ({ revoking }) => formatTopicPartitions(revoking)),
+  leftColumn('REVOKING', ({ revoking }) => formatTopicPartitions(revoking)),
   leftColumn('WAITS FOR', ({ target, assigned }) => {
     const owned = new Set(assigned.map(({ topic, partition }) => `${topic}-${partition}`))
     return formatTopicPartitions(target.filter(({ topic, partition }) => !owned.has(`${topic}-${partition}`)))
   }),
-  leftColumn('HEARD', ({ silentMs }) => `${formatDuration(silentMs)} ago`),
+  leftColumn('LAST HEARTBEAT', ({ silentMs }) => `${formatDuration(silentMs)} ago`),
 ]
 
 const SETTING_COLUMNS: readonly Column<readonly [string, string]>[] = [

@@ -4,7 +4,7 @@ import { type Column, leftColumn, rightColumn } from '../output/table.ts'
 
 export const REPLICA_COLUMNS: readonly Column<ReplicaDescription>[] = [
   rightColumn('BROKER', ({ brokerId }) => brokerId),
-  rightColumn('COPY', ({ generation }) => generation),
+  rightColumn('GENERATION', ({ generation }) => generation),
   leftColumn('ROLE', ({ role }) => role),
   rightColumn('END', ({ logEndOffset }) => logEndOffset ?? '?'),
   rightColumn('LAG', ({ lagOffsets }) => lagOffsets ?? '?'),

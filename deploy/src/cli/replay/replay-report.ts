@@ -47,7 +47,7 @@ export function renderPlan(manifest: ReplayManifest): string {
     rightColumn('END', ({ endOffset }) => formatCount(endOffset)),
     rightColumn('OFFSETS', ({ startOffset, endOffset }) => formatCount(endOffset - startOffset)),
     rightColumn('SIZE', ({ bytes }) => formatBytes(bytes)),
-    rightColumn('PIECES', ({ splitCount }) => splitCount),
+    rightColumn('SPLITS', ({ splitCount }) => splitCount),
     leftColumn('BROKERS', ({ hosts }) => hosts.join(',') || '-'),
   ]
   const offsetCount = manifest.splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
@@ -64,8 +64,8 @@ export function renderSummary(summary: ReplaySummary): string {
     rightColumn('END', ({ endOffset }) => formatCount(endOffset)),
     rightColumn('RECORDS', ({ recordCount }) => formatCount(recordCount)),
     rightColumn('FILTERED', ({ filteredCount }) => formatCount(filteredCount)),
-    rightColumn('UNFIT', ({ rejectedCount }) => formatCount(rejectedCount)),
-    rightColumn('WITHOUT', ({ missingCount }) => formatCount(missingCount)),
+    rightColumn('REJECTED', ({ rejectedCount }) => formatCount(rejectedCount)),
+    rightColumn('EMPTY OFFSETS', ({ missingCount }) => formatCount(missingCount)),
     rightColumn('READ', ({ readBytes }) => formatBytes(readBytes)),
   ]
   return [renderTable(columns, summary.partitions), ...summaryLines(summary).map((line) => `${line}\n`)].join('')

@@ -29,8 +29,8 @@ const COLUMNS: readonly Column<BrokerCheck>[] = [
   rightColumn('BROKER', ({ brokerId }) => brokerId),
   leftColumn('ADDRESS', ({ address }) => address),
   leftColumn('TLS', ({ tls }) => tls),
-  leftColumn('LOGIN', ({ login }) => login),
-  leftColumn('CERTIFICATE UNTIL', ({ validUntil }) => validUntil?.toISOString().slice(0, 10) ?? '-'),
+  leftColumn('AUTHENTICATION', ({ login }) => login),
+  leftColumn('CERTIFICATE EXPIRES', ({ validUntil }) => validUntil?.toISOString().slice(0, 10) ?? '-'),
   leftColumn('PROBLEMS', ({ problems }) => problems.join('; ') || '-'),
 ]
 const TIMEOUT_MS = 5_000

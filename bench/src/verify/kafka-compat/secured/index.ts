@@ -39,7 +39,7 @@ const REJECTION_PATTERNS = {
   'a wrong password': /Invalid username or password|token's signature is invalid/,
   'a foreign authority': /certificat(e|ion path)/i,
   'a wrong host name': /host ?name|altname|alternative DNS name|valid for/i,
-  'no right to the topic': /topic.?authorization.?failed|not authorized|has no right/i,
+  'no permission on the topic': /topic.?authorization.?failed|not authorized/i,
 } as const
 type Rejection = keyof typeof REJECTION_PATTERNS
 const REJECTIONS = Object.keys(REJECTION_PATTERNS) as Rejection[]
@@ -66,7 +66,7 @@ const CLIENTS: readonly SecuredClient[] = [
   {
     name: 'kafka-go 0.4.51',
     mechanism: 'SCRAM-SHA-256',
-    reasons: { 'no right to the topic': /Unknown Topic Or Partition/ },
+    reasons: { 'no permission on the topic': /Unknown Topic Or Partition/ },
   },
   { name: 'stratalog', mechanism: 'Basic', prepare: async () => stratalogProgram() },
   { name: 'grpcio', mechanism: 'Basic', prepare: pythonGrpcProgram, target: firstBroker, isAdmin: true },
