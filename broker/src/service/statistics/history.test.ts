@@ -44,7 +44,7 @@ class World {
       registry: { all: () => [{ topic: TOPIC, traffic }] },
       image: () => ({ brokers: new Map([1, 2].map((id) => [id, {}])) }),
       renewRates: (nowMs: number) => rates.renew('minute', [total, traffic], nowMs),
-      groups: { own: async () => groups },
+      groups: { localProgress: async () => groups },
     } as never)
     recorder.begin()
     const history = new History({ recorder, cluster, requests, clock } as never)

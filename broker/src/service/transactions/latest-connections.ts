@@ -10,7 +10,7 @@ import type { ClientConnection, RequestContext } from '../request-context.ts'
 interface LatestConnection {
   readonly number: number
   /** Identifies the connection's client. */
-  readonly clientKey: string
+  readonly identity: string
 }
 
 /** Maximum transactional ids to track; the most recently used are kept. */
@@ -27,7 +27,7 @@ export class LatestConnections {
     if (this.isAbandoned(context, transactionalId)) return
     this.#latest.delete(transactionalId)
     if (this.#latest.size >= IDS_MAX) this.#latest.delete(this.#latest.keys().next().value!)
-    this.#latest.set(transactionalId, { number: this.#numberOf(context.connection), clientKey: clientKeyOf(context) })
+    this.#latest.set(transactionalId, { number: this.#numberOf(context.connection), identity: identityOf(context) })
   }
 
   /**
@@ -38,7 +38,7 @@ export class LatestConnections {
     const latest = this.#latest.get(transactionalId)
     return (
       latest !== undefined &&
-      latest.clientKey === clientKeyOf(context) &&
+      latest.identity === identityOf(context) &&
       latest.number > this.#numberOf(context.connection)
     )
   }
@@ -50,6 +50,6 @@ export class LatestConnections {
   }
 }
 
-function clientKeyOf({ clientId, connection }: RequestContext): string {
+function identityOf({ clientId, connection }: RequestContext): string {
   return `${hostOf(connection.clientAddress)} ${clientId}`
 }

@@ -66,7 +66,7 @@ test('fields that vary become columns, ids last', () => {
 test('a field whose type differs from that of all neighbours is flagged', () => {
   const neighbours = ['{"amount":1,"note":null}', '{"amount":2,"note":"x"}'].map(fieldsOf)
   assert.deepEqual(typeMismatches(fieldsOf('{"amount":"41,90","note":1,"more":1}'), neighbours), [
-    { path: 'amount', here: 'a string', there: 'a number' },
+    { path: 'amount', typeInRecord: 'a string', typeInNeighbours: 'a number' },
   ])
 })
 

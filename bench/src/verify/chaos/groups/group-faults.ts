@@ -27,6 +27,15 @@ type GroupFaults = Readonly<Record<string, FaultKind<GroupFaultContext>>>
 const MULTI_FAULT_MEMBER_COUNT = 3
 const TIMEOUT_MARGIN_MS = 1000
 
+const BROKER_FAULTS = {
+  'broker-kill': PROCESS_FAULTS.kill,
+  'leader-kill': PROCESS_FAULTS['kill-leader'],
+  'broker-kill-twice': PROCESS_FAULTS['kill-twice'],
+  'broker-pause': PROCESS_FAULTS.pause,
+  'broker-hiccup': PROCESS_FAULTS.hiccup,
+  'broker-stop': PROCESS_FAULTS.stop,
+}
+
 export function groupFaults(sessionTimeoutMs: number): GroupFaults {
   const holdUpToSessionExpiry = { holdMsMin: sessionTimeoutMs / 10, holdMsMax: sessionTimeoutMs + TIMEOUT_MARGIN_MS }
   const holdPastSessionTimeout = {
@@ -76,12 +85,7 @@ export function groupFaults(sessionTimeoutMs: number): GroupFaults {
       text: 'every member closed gracefully and restarted, one after another',
       begin: ({ members, random }) => rollingRestart(shuffled(random, members)),
     },
-    'broker-kill': PROCESS_FAULTS.kill,
-    'leader-kill': PROCESS_FAULTS['kill-leader'],
-    'broker-kill-twice': PROCESS_FAULTS['kill-twice'],
-    'broker-pause': PROCESS_FAULTS.pause,
-    'broker-hiccup': PROCESS_FAULTS.hiccup,
-    'broker-stop': PROCESS_FAULTS.stop,
+    ...BROKER_FAULTS,
     'coordinator-kill': {
       ...holdUpToSessionExpiry,
       text: "kill -9 of the group's coordinator",
